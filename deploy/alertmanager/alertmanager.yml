@@ -19,14 +19,10 @@ inhibit_rules:
   - source_matchers: [severity = critical]
     target_matchers: [severity = warning]
     equal: [alertname, server, slot, schema, table]
-  # The cause of a slot's outage replaces its symptoms.
-  - source_matchers: ['alertname =~ "Outbox(SlotLost|SlotMissing|PublicationWrong|TaskFailed)"']
+  # The cause of a slot's outage replaces its symptoms. A mere warning is not the cause, because the connector then reads the table.
+  - source_matchers: ['alertname =~ "Outbox(SlotLost|SlotMissing|PublicationWrong|TaskFailed)"', severity = critical]
     target_matchers: ['alertname =~ "Outbox(SlotNoConsumer|ConsumerFrozen|CommitBlocked|SlotLagging|IdlePinned|Canary.*)"']
     equal: [server, slot]
-  # An outbox that needs a repair stores fallback rows.
-  - source_matchers: [alertname = OutboxNeedsRepair]
-    target_matchers: [alertname = OutboxFallbackRows]
-    equal: [server, schema, table, severity]
   - source_matchers: [alertname = OutboxServerUnreachable]
     target_matchers: ['alertname =~ "Outbox(ProbeFailing|StatusUnknown)"']
     equal: [server]

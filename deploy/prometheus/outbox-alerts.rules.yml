@@ -107,13 +107,29 @@ groups:
         expr: subject:outbox_finding_severity:held{finding="fallback_rows"} >= 2
         labels: {severity: warning}
         annotations: &OutboxFallbackRows
-          summary: 'Events in {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} are waiting as fallback rows'
-          description: 'These events are stored but not delivered. They were written while the outbox had no working slot.'
+          summary: 'Events in {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} have stayed in the table'
+          description: 'These events are stored but not delivered. They were written while a one-table setup had no working slot. Run schema/one-table/repair.sql.'
           runbook_url: docs/runbooks/OutboxFallbackRows.md
       - alert: OutboxFallbackRows
         expr: subject:outbox_finding_severity:held{finding="fallback_rows"} == 3
         labels: {severity: critical}
         annotations: *OutboxFallbackRows
+      - alert: OutboxSchemaOutdated
+        expr: subject:outbox_finding_severity:held{finding="schema_outdated"} >= 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The schema of {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} needs an upgrade'
+          description: 'Until outboxctl install has upgraded it, the loss of the slot can lose events, and the CDC connector of this release cannot start.'
+          runbook_url: docs/runbooks/OutboxSchemaOutdated.md
+      - alert: OutboxVacuumBlocked
+        expr: subject:outbox_finding_severity:held{finding="vacuum_blocked"} >= 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} grows with every event'
+          description: 'Vacuum has to keep the dead rows for an old transaction. The status page of the monitor names that transaction.'
+          runbook_url: docs/runbooks/OutboxVacuumBlocked.md
       - alert: OutboxNeedsRepair
         expr: subject:outbox_finding_severity:held{finding="needs_repair"} >= 2
         for: 1m
@@ -132,7 +148,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Events from {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} may have been lost'
-          description: 'A slot was dropped, recreated or advanced; the status page of the monitor names the period. Acknowledge the gap with outbox_clear_gap(), or in the one-table setup with schema/one-table/acknowledge.sql.'
+          description: 'A restore or failover may have undone commits, or a slot was lost whose events had no rows. The status page of the monitor gives the reason. Acknowledge the gap with outbox_clear_gap(), or in the one-table setup with schema/one-table/acknowledge.sql.'
           runbook_url: docs/runbooks/OutboxPossibleGap.md
       - alert: OutboxStatusUnknown
         expr: subject:outbox_finding_severity:held{finding="status_unknown"} == 1
@@ -164,13 +180,22 @@ groups:
           description: 'The canary message has not arrived in Kafka for {{ $value | humanizeDuration }}. If the slot still advances, the connector is skipping events.'
           runbook_url: docs/runbooks/OutboxCanaryNotArriving.md
 
-      # Slots
+      # Slots. A lost or missing slot and a wrong publication are warnings where every event keeps its row until Kafka has it.
+      # They are critical in the one-table setup, on a schema before V37, and for a slot without a known outbox.
       - alert: OutboxSlotLost
-        expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="lost"}) == 1
+        expr: subject:outbox_finding_severity:held{finding="slot_lost"} == 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
+          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself. If this lasts, run outboxctl recover.'
+          runbook_url: docs/runbooks/OutboxSlotLost.md
+      - alert: OutboxSlotLost
+        expr: subject:outbox_finding_severity:held{finding="slot_lost"} == 3
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotUnreserved
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="unreserved"}) == 1
@@ -180,12 +205,20 @@ groups:
           description: 'The next checkpoint invalidates the slot, because it retains more WAL than max_slot_wal_keep_size allows.'
           runbook_url: docs/runbooks/OutboxSlotUnreserved.md
       - alert: OutboxSlotMissing
+        expr: subject:outbox_finding_severity:held{finding="slot_missing"} == 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
+          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself, unless the slot was dropped for good. If this lasts, run outboxctl recover.'
+          runbook_url: docs/runbooks/OutboxSlotMissing.md
+      - alert: OutboxSlotMissing
         expr: subject:outbox_finding_severity:held{finding="slot_missing"} == 3
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotGap
         expr: subject:outbox_finding_severity:held{finding="gap"} == 3
@@ -201,6 +234,14 @@ groups:
           summary: 'New events in slot {{ $labels.slot }} on {{ $labels.server }} may be skipped'
           description: 'The offset in Kafka Connect is beyond the end of WAL, as after a database restore or the promotion of a lagging standby.'
           runbook_url: docs/runbooks/OutboxOffsetBeyondWal.md
+      - alert: OutboxPublicationWrong
+        expr: subject:outbox_finding_severity:held{finding="publication_wrong"} == 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The publication of slot {{ $labels.slot }} on {{ $labels.server }} does not publish the outbox'
+          description: 'No event is lost, and a running connector delivers from the table meanwhile. The slot retains WAL until outboxctl recover has repaired the publication.'
+          runbook_url: docs/runbooks/OutboxPublicationWrong.md
       - alert: OutboxPublicationWrong
         expr: subject:outbox_finding_severity:held{finding="publication_wrong"} == 3
         for: 1m
@@ -229,7 +270,7 @@ groups:
         labels: {severity: warning}
         annotations: &OutboxSlotExhaustion
           summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} will be invalidated or fill the disk in {{ $value | humanizeDuration }}'
-          description: 'Undelivered events and the database are at risk. The slot is not catching up and is running out of WAL headroom.'
+          description: 'The database is at risk, and in the one-table setup the undelivered events are too. The slot is not catching up and is running out of WAL headroom.'
           runbook_url: docs/runbooks/OutboxSlotExhaustion.md
       - alert: OutboxSlotExhaustion
         expr: |- # a monitor before 0.8.0 exports no threshold

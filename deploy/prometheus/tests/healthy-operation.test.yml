@@ -2276,6 +2276,7 @@ tests:
       - {series: 'outbox_server_standby{server="main"}', values: '0+0x60'}
       - {series: 'outbox_server_archiver_failing{server="main"}', values: '0+0x60'}
       - {series: 'outbox_server_wal_written_bytes_total{server="main"}', values: '0+60000000x60'}
+      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="outbox"}', values: '_x10 3+0x49'}
       - {series: 'outbox_slot_expected{server="main",slot="outbox"}', values: '1+0x60'}
       - {series: 'outbox_slot_active{server="main",slot="outbox"}', values: '1+0x9 0+0x50'}
       - {series: 'outbox_slot_retained_wal_bytes{server="main",slot="outbox"}', values: '2000000+0x9 stale'}
@@ -2493,16 +2494,16 @@ tests:
       - eval_time: 15m
         alertname: OutboxSlotLost
         exp_alerts:
-          - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
+          - exp_labels: {severity: critical, server: main, slot: outbox, finding: slot_lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
               runbook_url: docs/runbooks/OutboxSlotLost.md
       - eval_time: 50m
         alertname: OutboxSlotLost
         exp_alerts:
-          - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
+          - exp_labels: {severity: critical, server: main, slot: outbox, finding: slot_lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
               runbook_url: docs/runbooks/OutboxSlotLost.md

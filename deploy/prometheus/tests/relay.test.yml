@@ -50,6 +50,20 @@ tests:
           - {labels: '{alertname="OutboxEventsParked",severity="critical"}', value: 1}
           - {labels: '{alertname="OutboxFallbackRows",severity="warning"}', value: 1}
           - {labels: '{alertname="OutboxFallbackRows",severity="critical"}', value: 1}
+  - name: an old schema and a blocked vacuum alert once they have lasted 15 minutes
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_finding_severity{server="main",finding="schema_outdated",schema="public",table="outbox"}', values: 2+0x20}
+      - {series: 'outbox_finding_severity{server="main",finding="vacuum_blocked",schema="public",table="outbox"}', values: 2+0x20}
+    promql_expr_test:
+      - {eval_time: 14m, expr: *firing, exp_samples: []}
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSchemaOutdated",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxVacuumBlocked",severity="warning"}', value: 1}
   - name: a problem alerts once it has lasted a minute
     interval: 1m
     input_series:

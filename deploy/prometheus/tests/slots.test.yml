@@ -11,6 +11,7 @@ tests:
       - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="extended"}', values: 1 0 0}
       - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="unreserved"}', values: 0 1 0}
       - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="lost"}', values: 0 0 1}
+      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="outbox"}', values: _ _ 3}
     promql_expr_test:
       - eval_time: 0m
         expr: &firing count by (alertname, severity) (ALERTS{alertstate="firing"})
@@ -23,6 +24,24 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="OutboxSlotLost",severity="critical"}', value: 1}
+  - name: a fault that loses no event is only a warning, and resolves when the slot is healed
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_slot_wal_status{server="main",slot="a",outbox_slot_wal_status="lost"}', values: 1 1 0}
+      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="a"}', values: 2 2 stale}
+      - {series: 'outbox_finding_severity{server="main",finding="slot_missing",slot="b"}', values: 2 2 stale}
+      - {series: 'outbox_finding_severity{server="main",finding="publication_wrong",slot="c"}', values: 2 2 stale}
+    promql_expr_test:
+      - {eval_time: 0m, expr: *firing, exp_samples: []}
+      - eval_time: 1m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSlotLost",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxSlotMissing",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxPublicationWrong",severity="warning"}', value: 1}
+      - {eval_time: 2m, expr: *firing, exp_samples: []}
   - name: a gap does not hide another finding about the same slot
     interval: 1m
     input_series:

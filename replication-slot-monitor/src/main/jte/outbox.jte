@@ -14,17 +14,19 @@
   <dl class="figures">
     @template.figure("Relay", value = sample.slots().isEmpty() ? "polling" : "CDC, slot " + String.join(", ", sample.slots()))
     @template.figure("Oldest event", value = (oldest == null || oldest.isZero() ? "" : "up to ") + Format.age(oldest))
-    @if(sample.watch().mode() == OutboxMode.POLLING || sample.watch().mode() == OutboxMode.RETAINED)
+    @if(relay != null && relay.pending() != null)
+      @template.figure("Pending rows", value = relay.pending().rows() == null ? null : Human.count(relay.pending().rows()))
+      @template.figure("Table size", value = relay.pending().tableBytes() == null ? null : Human.bytes(relay.pending().tableBytes()))
+    @elseif(!sample.isOneTable() && sample.watch().mode() != OutboxMode.CDC)
       @template.figure("Waiting rows", value = sample.waiting().value().map(Format::rows).orElse(null))
     @endif
-    @template.figure(sample.isOneTable() ? "Rows that stayed" : "Fallback rows", value = sample.kept().map(Format::rows).orElse(null))
+    @template.figure("Rows that stayed", value = sample.kept().map(Format::rows).orElse(null))
     @if(relay != null && relay.isPolling())
       @template.figure("Instances", value = relay.instances().isEmpty() ? "none" : String.join(", ", relay.instances()))
     @endif
     @if(relay != null)
       @template.figure("Parked", value = (relay.parked().estimated() ? "about " : "") + Human.count(relay.parked().count()))
       @template.figure("Quarantined", value = Human.count(relay.quarantined()))
-      @template.figure("Unfinished check", value = relay.unfinishedCheck())
       @template.figure("Publish errors", value = Human.count(relay.errors().count()) + (relay.errors().age() == null ? "" : ", last " + Human.time(relay.errors().age()) + " ago"))
     @endif
     @template.figure("Live / dead tuples", value = sample.statistics().value().map(table -> Human.count(table.rows()) + " / " + Human.count(table.deadRows())).orElse(null))

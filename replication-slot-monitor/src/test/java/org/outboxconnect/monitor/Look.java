@@ -197,7 +197,6 @@ public final class Look {
         walDirectoryBytes == null
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "pg_monitor")
             : Reading.known(new WalDirectory(1, walDirectoryBytes)),
-        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
         Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
   }
 

@@ -65,8 +65,7 @@ final class Stretch {
         around.statistics(),
         map(around.archiver(), this::archiver),
         around.walDirectory(),
-        around.lacksStandbys(),
-        around.copiesBytes());
+        around.lacksStandbys());
   }
 
   private static <T> Reading<T> map(Reading<T> reading, UnaryOperator<T> change) {

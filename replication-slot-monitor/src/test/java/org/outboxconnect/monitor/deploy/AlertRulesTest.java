@@ -47,19 +47,16 @@ class AlertRulesTest {
     String rule =
         rules.substring(rules.indexOf("alert: " + kind.alertName()), rules.indexOf(kind.runbook()));
 
+    assertThat(Yaml.ROOT.resolve(kind.runbook())).content().contains("repair.sql");
     assertThat(List.of(rule, Files.readString(Yaml.ROOT.resolve(kind.runbook()))))
-        .allMatch(text -> text.contains("repair.sql"))
-        // The one-table setup has no safety copies, so its texts do state a loss.
+        // The one-table setup keeps no rows, so its texts do state a loss.
         .map(
             text ->
                 text.replaceAll("(?s:## In the one-table.*)|In the one-table.*repair\\.sql", ""))
         .allSatisfy(
             text ->
                 assertThat(text)
-                    .contains(
-                        "outboxctl recover",
-                        "how many safety copies",
-                        "if it reports a possible gap")
+                    .contains("No event is lost", "outboxctl recover")
                     .doesNotContain("are lost"));
   }
 
@@ -80,7 +77,6 @@ class AlertRulesTest {
     // These rules match a gauge, which is exported whenever their condition holds.
     String selector =
         switch (kind) {
-          case SLOT_LOST -> "outbox_slot_wal_status=\"lost\"";
           case SLOT_UNRESERVED -> "outbox_slot_wal_status=\"unreserved\"";
           case SLOT_EXHAUSTION -> "outbox_slot_time_to_exhaustion_seconds";
           case SLOT_TOO_SMALL -> "outbox_slot_headroom_bytes";

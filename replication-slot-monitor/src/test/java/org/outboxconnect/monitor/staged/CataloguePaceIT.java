@@ -29,9 +29,9 @@ class CataloguePaceIT extends CatalogueServer {
       severity = Severity.INFO,
       cause = "cannot tell",
       held = "PT3M")
-  void should_say_that_it_cannot_tell_whether_messages_wait() throws Exception {
+  void should_say_that_it_cannot_tell_whether_events_wait() throws Exception {
     try (Consumer consumer = consume(Manner.TAKES)) {
-      Course course = course(StagePlan.USUAL.with(OutboxMode.WAL_MESSAGE));
+      Course course = course(StagePlan.USUAL.with(OutboxMode.CDC));
       othersWriteMuch();
       awaitDecoded();
       course.until();

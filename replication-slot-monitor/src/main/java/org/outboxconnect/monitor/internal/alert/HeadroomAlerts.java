@@ -14,7 +14,6 @@ import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.diagnosis.internal.status.Finding;
@@ -124,7 +123,7 @@ final class HeadroomAlerts {
     Stream<String> spill =
         slot.look().sample().outboxesOf(slot.assessment().slot()).stream()
             .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-            .filter(RelayStatus::isCdc)
+            .filter(status -> status.isCdc() && status.keepsRows())
             .limit(1)
             .map(slot.look().commands()::spill);
     return Stream.concat(

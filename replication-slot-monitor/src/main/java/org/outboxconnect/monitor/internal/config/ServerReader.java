@@ -32,7 +32,8 @@ final class ServerReader {
                 "wal-volume-size",
                 ValueSyntax.SIZE,
                 "Size of the WAL volume, which SQL cannot report. A forecast needs this or"
-                    + " `max_slot_wal_keep_size`."),
+                    + " `max_slot_wal_keep_size`. The outboxes' pending rows count against it, because"
+                    + " tables and WAL usually share a disk."),
             section.optional(
                 "provider-idle-limit",
                 ValueSyntax.duration("1m", "365d"),
@@ -96,7 +97,7 @@ final class ServerReader {
             "mode",
             ValueSyntax.oneOf(List.of(OutboxMode.values())),
             "transient",
-            "`transient`, `retained` and `wal-message` are write modes that CDC relays. `polling`"
+            "`transient` and `retained` are write modes that CDC relays. `polling`"
                 + " uses no slot. `one-table` is the one-table setup, in either write mode.");
     String slot =
         section.optional(

@@ -85,8 +85,7 @@ record ConnectorSettings(ConnectorModel model) {
         // first commit, use lsn_proc, the LSN of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each::number))
         // Skip 0, which is not a WAL position. A missing field reads as 0, and OutboxCdcSource also
-        // stores 0 as the offset of the first fallback rows that it publishes. (A fallback row is
-        // an event that is read from the outbox table instead of the slot.)
+        // stores 0 as the offset of the first events that it reads from the table.
         .filter(lsn -> lsn > 0)
         .findFirst()
         .map(Lsn::new);

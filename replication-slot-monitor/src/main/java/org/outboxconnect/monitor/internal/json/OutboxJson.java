@@ -24,7 +24,6 @@ record OutboxJson(Fields fields) {
         .seconds("oldest_unpublished_age_seconds", outbox.oldestUnpublished())
         .count("unpublished_rows", sample.waiting().value().map(WaitingRows::count).orElse(null))
         .count("kept_rows", sample.kept().map(WaitingRows::count).orElse(null))
-        .flag("kept_rows_estimated", sample.kept().map(WaitingRows::estimated).orElse(null))
         .seconds("oldest_kept_age_seconds", sample.kept().map(WaitingRows::oldest).orElse(null));
     fields.object("status", sample.status(), this::status);
     fields.object("statistics", sample.statistics().value().orElse(null), this::statistics);
@@ -32,6 +31,7 @@ record OutboxJson(Fields fields) {
   }
 
   private void status(RelayStatus status) throws IOException {
+    RelayStatus.Pending pending = status.pending();
     fields
         .text("relay", status.relay())
         .texts("slots", status.slots())
@@ -43,7 +43,8 @@ record OutboxJson(Fields fields) {
         .text("problem", status.problem())
         .text("problem_code", status.problemCode())
         .text("possible_gap", status.possibleGap())
-        .text("unfinished_check", status.unfinishedCheck());
+        .count("pending_rows", pending == null ? null : pending.rows())
+        .count("table_bytes", pending == null ? null : pending.tableBytes());
   }
 
   private void statistics(OutboxStatistics statistics) throws IOException {

@@ -109,10 +109,7 @@ final class MonitorMetrics {
     }
   }
 
-  /**
-   * The outcome of one of the queries that the monitor runs on a server. It is unrelated to the CDC
-   * relay's probe rows.
-   */
+  /** The outcome of one of the queries that the monitor runs on a server. */
   record Probe(String server, ProbeResult result) {
 
     static List<Probe> of(MonitorStatus status) {

@@ -59,11 +59,6 @@ final class ServerMetrics {
               SECONDS,
               "Age of the oldest prepared transaction, in any database; 0 if there is none",
               scraped -> Numbers.seconds(oldest(scraped, Surroundings::prepared)))
-          .gauge(
-              "outbox_safety_copies_size_bytes",
-              BYTES,
-              "Size of the tables of safety copies in the monitored database, with their indexes, at their last vacuum or analyze. It includes free space, which new copies reuse",
-              scraped -> scraped.known(Surroundings::copiesBytes).orElse(null))
           .lasting(
               "outbox_server_archiver_failing",
               null,

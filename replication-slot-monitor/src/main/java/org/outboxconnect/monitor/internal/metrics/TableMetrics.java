@@ -1,5 +1,6 @@
 package org.outboxconnect.monitor.internal.metrics;
 
+import static io.prometheus.metrics.model.snapshots.Unit.BYTES;
 import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
 
 import java.util.List;
@@ -21,7 +22,7 @@ final class TableMetrics {
           .gauge(
               "outbox_table_oldest_unpublished_age_seconds",
               SECONDS,
-              "Upper bound on the age of undelivered events, fallback rows and parked events included; a few seconds on an idle CDC outbox, absent if unknown",
+              "Upper bound on the age of undelivered events, parked events included; a few seconds on an idle CDC outbox, absent if unknown",
               table -> Numbers.seconds(table.outbox().oldestUnpublished()))
           .gauge(
               "outbox_table_unpublished_rows",
@@ -30,21 +31,31 @@ final class TableMetrics {
               table ->
                   table.outbox().sample().waiting().value().map(WaitingRows::count).orElse(null))
           .gauge(
+              "outbox_table_pending_rows",
+              null,
+              "Rows that the relay has neither deleted nor marked; an estimate above 10000, absent before schema V37",
+              table -> pending(table).map(RelayStatus.Pending::rows).orElse(null))
+          .gauge(
+              "outbox_table_size_bytes",
+              BYTES,
+              "Size of the outbox table with its indexes and partitions; absent before schema V37",
+              table -> pending(table).map(RelayStatus.Pending::tableBytes).orElse(null))
+          .gauge(
               "outbox_table_kept_rows",
               null,
-              "Fallback rows: events that stayed in the table because no working slot existed",
+              "Rows that stayed in the table of a one-table setup because no working slot existed",
               table -> table.outbox().sample().kept().map(WaitingRows::count).orElse(null))
           .gauge(
               "outbox_table_oldest_kept_age_seconds",
               SECONDS,
-              "Age of the oldest fallback row; 0 if there is none",
+              "Age of the oldest row that stayed in a one-table setup; 0 if there is none",
               table ->
                   Numbers.seconds(
                       table.outbox().sample().kept().map(WaitingRows::oldest).orElse(null)))
           .gauge(
               "outbox_table_relay_delay_seconds",
               SECONDS,
-              "Age of the oldest unpublished event without fallback rows and parked events, but with the events that wait behind a parked one; absent if the relay reports no progress",
+              "Age of the oldest unpublished event without parked events, but with the events that wait behind a parked one; absent if the relay reports no progress",
               table ->
                   table.outbox().oldestUnpublished() == null
                       ? null
@@ -91,6 +102,10 @@ final class TableMetrics {
   private static List<String> labels(ServerOutbox table) {
     OutboxWatch watch = table.outbox().sample().watch();
     return List.of(table.server(), watch.schema(), watch.table());
+  }
+
+  private static Optional<RelayStatus.Pending> pending(ServerOutbox table) {
+    return Optional.ofNullable(table.outbox().sample().status()).map(RelayStatus::pending);
   }
 
   private static @Nullable Long reported(ServerOutbox table, Function<RelayStatus, Long> value) {

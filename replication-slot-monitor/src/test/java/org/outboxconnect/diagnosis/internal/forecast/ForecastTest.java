@@ -51,7 +51,7 @@ class ForecastTest {
     assertThat(forecast(false).outageBudgetSeconds()).isEqualTo(3_600);
     look.active = false;
     assertThat(
-            Headroom.of(look.slot(), look.surroundings(), Duration.ofMinutes(20), Limits.UNKNOWN))
+            Headroom.of(look.slot(), look.surroundings(), Duration.ofMinutes(20), Limits.UNKNOWN, 0))
         .isEqualTo(
             new Headroom(
                 null, new Headroom.Time(Limit.IDLE_TIMEOUT, Duration.ofMinutes(40), true)));
@@ -92,8 +92,17 @@ class ForecastTest {
         .batchExceedsRoom();
   }
 
+  @Test
+  void should_count_pending_rows_and_their_growth_against_the_volume() {
+    look.walDirectoryBytes = 200 * MB;
+    Limits volume = new Limits(1_200 * MB, null);
+
+    assertThat(Headroom.of(look.slot(), look.surroundings(), Duration.ZERO, volume, 100 * MB).room())
+        .isEqualTo(new Headroom.Room(Limit.WAL_VOLUME, 600 * MB));
+  }
+
   private Headroom headroom(Limits limits) {
-    return Headroom.of(look.slot(), look.surroundings(), Duration.ZERO, limits);
+    return Headroom.of(look.slot(), look.surroundings(), Duration.ZERO, limits, 0);
   }
 
   private Forecast forecast(boolean stuck) {

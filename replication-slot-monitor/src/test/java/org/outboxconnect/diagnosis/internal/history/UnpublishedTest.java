@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.monitor.Look.MB;
 
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 
@@ -61,15 +59,6 @@ class UnpublishedTest {
 
     assertThat(scene.look.confirmed).isEqualTo(scene.look.head);
     assertThat(Unpublished.behindSlot(outbox(), slot())).contains(Duration.ZERO);
-  }
-
-  @Test
-  void should_not_tell_of_messages_when_no_row_was_kept() {
-    scene.look.mode = OutboxMode.WAL_MESSAGE;
-    assertThat(Unpublished.oldest(outbox(), slot())).isEqualTo(Optional.empty());
-
-    scene.look.waiting = KEPT;
-    assertThat(Unpublished.oldest(outbox(), slot())).contains(KEPT_FOR);
   }
 
   private OutboxSample outbox() {

@@ -55,7 +55,7 @@ class ConsumerVerdictsTest {
 
   @Test
   void should_say_that_it_cannot_tell_when_an_idle_pin_has_no_rows_to_look_at() {
-    scene.look.mode = OutboxMode.WAL_MESSAGE;
+    scene.look.mode = OutboxMode.CDC;
     SlotAssessment pinned =
         scene.run(Duration.ofMinutes(5), look -> look.write(2 * MB).decode().reply());
     assertThat(pinned).matches(says(Verdict.IDLE_PINNED, INFO));

@@ -21,7 +21,6 @@ import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.diagnosis.internal.watch.Expectations;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 
@@ -43,10 +42,9 @@ class FaultVerdictsTest {
         .allSatisfy(
             judgement -> {
               assertThat(judgement.cause()).doesNotContain("lost");
-              assertThat(judgement.actions().get(0))
-                  .contains("outboxctl recover", "how many safety copies");
+              assertThat(judgement.actions().get(0)).contains("outboxctl recover");
               assertThat(judgement.actions().get(1))
-                  .contains("only if recover reports a possible gap");
+                  .contains("only if `outboxctl status` then reports a possible gap");
             });
   }
 
@@ -147,18 +145,6 @@ class FaultVerdictsTest {
       assertThat(scene.next(look -> look.publication = wrong))
           .matches(says(Verdict.PUBLICATION_WRONG, CRITICAL));
     }
-  }
-
-  @Test
-  void should_not_ask_a_publication_for_a_table_when_events_are_messages() {
-    scene.look.mode = OutboxMode.WAL_MESSAGE;
-    assertThat(
-            scene.next(
-                look -> {
-                  look.write(MB).consume();
-                  look.publication = new Publication("outbox", true, true, false, GapNotes.NONE);
-                }))
-        .matches(says(Verdict.HEALTHY, OK));
   }
 
   @Test

@@ -51,8 +51,8 @@ class OutboxRulesTest {
     "POLLING, 61, OLDEST_UNPUBLISHED_TOO_OLD",
     "RETAINED, 180,",
     "RETAINED, 181, OLDEST_UNPUBLISHED_TOO_OLD",
-    "TRANSIENT, 61, FALLBACK_ROWS",
-    "WAL_MESSAGE, 61, FALLBACK_ROWS"
+    "TRANSIENT, 181, OLDEST_UNPUBLISHED_TOO_OLD",
+    "ONE_TABLE, 61, FALLBACK_ROWS"
   })
   void should_judge_the_rows_of_a_released_installation(
       OutboxMode mode, long seconds, FindingKind kind) {
@@ -98,7 +98,6 @@ class OutboxRulesTest {
         "table.exclude.list          | .*\\.outbox_heartbeat          | false",
         "table.exclude.list          | public\\..*                    | true",
         "schema.include.list         | shop                            | true",
-        "message.prefix.exclude.list | .*                              | true",
         "skipped.operations          | u,d,t                           | false",
         "skipped.operations          | u, c                            | true",
         "publication.name            | other                           | true"
@@ -158,11 +157,9 @@ class OutboxRulesTest {
             "public.outbox",
             "cdc",
             List.of("outbox"),
-            true,
             age,
             age,
             Duration.ofSeconds(2),
-            WaitingRows.NONE,
             new RelayStatus.Parked(parked, "id", "topic-key", false),
             new RelayStatus.Errors(0, "", null),
             0,
@@ -171,7 +168,7 @@ class OutboxRulesTest {
             code,
             List.of(),
             "",
-            null);
+            new RelayStatus.Pending(0L, 16_384L));
     OutboxSample outbox = outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status);
 
     List<Diagnosis> found =
@@ -186,23 +183,8 @@ class OutboxRulesTest {
         .doesNotContain("/restart", "recover");
   }
 
-  @ParameterizedTest
-  @CsvSource({"cdc, start or resume the connector", "unknown, run `outboxctl recover"})
-  void should_advise_on_fallback_rows_by_the_relay(String relay, String advice) {
-    Duration age = Duration.ofMinutes(10);
-    OutboxSample outbox =
-        outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status(relay, 1, 1L, null));
-
-    assertThat(
-            new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN)
-                .diagnoses())
-        .filteredOn(found -> found.kind() == FindingKind.FALLBACK_ROWS)
-        .flatMap(Diagnosis::actions)
-        .anyMatch(action -> action.startsWith("To deliver them, " + advice));
-  }
-
   @Test
-  void should_say_about_when_counts_are_estimates_and_accept_an_unfinished_check() {
+  void should_say_about_when_a_count_is_an_estimate() {
     Duration age = Duration.ofMinutes(10);
     RelayStatus status =
         new RelayStatus(
@@ -210,11 +192,9 @@ class OutboxRulesTest {
             "public.outbox",
             "cdc",
             List.of("outbox"),
-            true,
             age,
             Duration.ZERO,
             Duration.ZERO,
-            new WaitingRows(30_000, age, true),
             new RelayStatus.Parked(20_000, "id", "topic-key", true),
             new RelayStatus.Errors(0, "", null),
             0,
@@ -223,7 +203,7 @@ class OutboxRulesTest {
             null,
             List.of(),
             "",
-            "rows_missed");
+            new RelayStatus.Pending(0L, 16_384L));
     OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status);
 
     assertThat(
@@ -231,7 +211,6 @@ class OutboxRulesTest {
                 .diagnoses())
         .extracting(Diagnosis::cause)
         .satisfiesExactlyInAnyOrder(
-            cause -> assertThat(cause).contains("about 30000 events stayed"),
             cause -> assertThat(cause).contains("about 20000 events parked"));
   }
 
@@ -257,11 +236,9 @@ class OutboxRulesTest {
         "public.outbox",
         relay,
         List.of("outbox"),
-        true,
         age,
         age,
         heartbeat == null ? null : Duration.ofSeconds(heartbeat),
-        WaitingRows.NONE,
         new RelayStatus.Parked(0, "", "", false),
         new RelayStatus.Errors(1, "timeout", errorAge),
         0,
@@ -270,7 +247,7 @@ class OutboxRulesTest {
         null,
         List.of(),
         "",
-        null);
+        new RelayStatus.Pending(0L, 16_384L));
   }
 
   private static OutboxSample outbox(OutboxMode mode, WaitingRows rows, RelayStatus status) {

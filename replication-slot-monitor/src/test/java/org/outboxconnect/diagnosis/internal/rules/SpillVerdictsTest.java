@@ -8,12 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
-import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
-import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.monitor.Scene;
 
-/** A slot that needs a spill, and one that spills keep moving while nothing is delivered. */
+/** A slot that needs a spill, and one that keeps moving while nothing is delivered. */
 class SpillVerdictsTest {
 
   private static final Duration LONG = Duration.ofMinutes(20);
@@ -22,7 +20,7 @@ class SpillVerdictsTest {
 
   @Test
   void should_offer_a_spill_only_when_the_slot_is_at_risk_and_its_connector_can_send_it() {
-    scene.look.relay = late("cdc", null);
+    scene.look.relay = late("cdc");
     assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
 
     scene.look.cap(1_024 * MB);
@@ -30,13 +28,13 @@ class SpillVerdictsTest {
         .last()
         .isEqualTo(Commands.SPILL + "`outboxctl spill --outbox public.outbox`");
 
-    scene.look.relay = late("unknown", null);
+    scene.look.relay = late("unknown");
     assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
   }
 
   @Test
-  void should_not_take_a_moving_slot_for_delivery_when_spilled_events_wait() {
-    scene.look.relay = late("cdc", null);
+  void should_not_take_a_moving_slot_for_delivery_when_events_wait() {
+    scene.look.relay = late("cdc");
 
     assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement().verdict())
         .isEqualTo(Verdict.LAGGING);
@@ -45,20 +43,9 @@ class SpillVerdictsTest {
   }
 
   @Test
-  void should_report_a_slot_ahead_of_connect_only_when_something_else_has_moved_it() {
-    scene.look.connector =
-        ConnectSamples.of("outbox", "PAUSED", List.of(), new Lsn(scene.look.confirmed));
-
-    scene.look.relay = late("cdc", null);
-    assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement(Verdict.GAP)).isEmpty();
-    scene.look.relay = late("cdc", "it was recreated or advanced");
-    assertThat(scene.next(look -> look.write(MB).consume()).judgement(Verdict.GAP)).isPresent();
-  }
-
-  @Test
   void should_advise_resuming_instead_of_more_cpu_when_the_connector_is_paused() {
     scene.look.connector = ConnectSamples.of("outbox", "PAUSED", List.of(), null);
-    scene.look.relay = late("cdc", null);
+    scene.look.relay = late("cdc");
 
     assertThat(
             scene
@@ -70,25 +57,23 @@ class SpillVerdictsTest {
         .noneMatch(action -> action.contains("CPU"));
   }
 
-  private static RelayStatus late(String relay, String possibleGap) {
+  private static RelayStatus late(String relay) {
     return new RelayStatus(
         "public",
         "public.outbox",
         relay,
         List.of("outbox"),
-        false,
         LONG,
         LONG,
         LONG,
-        WaitingRows.NONE,
         new RelayStatus.Parked(0, "", "", false),
         new RelayStatus.Errors(0, "", null),
         0,
         null,
-        possibleGap,
+        null,
         null,
         List.of(),
         "",
-        null);
+        new RelayStatus.Pending(0L, 16_384L));
   }
 }

@@ -112,9 +112,9 @@ public final class ServerBuilder {
             : Reading.known(new WaitingRows(oldest.isZero() ? 0 : 3, oldest)));
   }
 
-  /** With rows that were kept. */
+  /** A one-table setup with rows that stayed. */
   public ServerBuilder keeping(String table, String slot, Duration oldest, long rows) {
-    return outbox(table, OutboxMode.TRANSIENT, slot, Reading.known(new WaitingRows(rows, oldest)));
+    return outbox(table, OutboxMode.ONE_TABLE, slot, Reading.known(new WaitingRows(rows, oldest)));
   }
 
   private ServerBuilder outbox(
@@ -141,11 +141,9 @@ public final class ServerBuilder {
             "public." + table,
             "polling",
             List.of("outbox"),
-            false,
             age,
             Duration.ZERO,
             null,
-            WaitingRows.NONE,
             new RelayStatus.Parked(1, "0193a5c4-7e21-7b3a-9c55-3f1d2a6b8e40", "size", false),
             new RelayStatus.Errors(3, "RecordTooLargeException", Duration.ofMinutes(9)),
             0,
@@ -154,7 +152,7 @@ public final class ServerBuilder {
             null,
             List.of(),
             "",
-            null);
+            new RelayStatus.Pending(0L, 16_384L));
     OutboxSample sample =
         new OutboxSample(
             new OutboxWatch("public", table, OutboxMode.POLLING, null, null),
@@ -238,7 +236,6 @@ public final class ServerBuilder {
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_monitor")
             : Reading.known(new WalDirectory(320, 5 * SlotBuilder.GIB)),
-        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
         Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
   }
 

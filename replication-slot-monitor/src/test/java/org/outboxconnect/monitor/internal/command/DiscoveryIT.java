@@ -77,7 +77,7 @@ class DiscoveryIT {
   @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
   void should_know_at_the_first_poll_how_long_the_relay_has_been_stopped(String function)
       throws Exception {
-    sql("SELECT outbox_set_relay('cdc', true)");
+    sql("SELECT outbox_set_relay('cdc')");
     beat();
     assertThat(check(poll()).state()).isEqualTo(CheckState.OK);
 
@@ -136,31 +136,47 @@ class DiscoveryIT {
   }
 
   @Test
-  void should_expect_the_registered_slot_and_count_fallback_rows() throws Exception {
+  void should_only_warn_of_a_missing_slot_until_it_is_back() throws Exception {
     sql("SELECT outbox_set_relay('cdc')", "SELECT pg_drop_replication_slot('outbox')");
-    sql(
-        "SELECT outbox_write('order', 'o-1', 'OrderPlaced', '{}')",
-        "UPDATE outbox SET created_at = now() - interval '2 minutes'");
+    sql("SELECT outbox_beat('outbox', pg_current_wal_lsn())");
 
     MonitorStatus status = poll();
-    assertThat(kinds(status)).containsExactly(FindingKind.SLOT_MISSING, FindingKind.FALLBACK_ROWS);
-    assertThat(status.outboxes().get(0).outbox().sample().kept().orElseThrow().count()).isOne();
+
+    assertThat(kinds(status)).containsExactly(FindingKind.SLOT_MISSING);
+    assertThat(check(status).line()).startsWith("WARNING").contains("No event is lost");
+
+    sql("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    beat();
+    assertThat(poll().findings()).isEmpty();
   }
 
   @Test
-  void should_count_a_spilled_event_from_its_commit_when_the_slot_has_no_lag() throws Exception {
+  void should_say_that_a_slot_was_dropped_for_good() throws Exception {
     sql(
         "SELECT outbox_set_relay('cdc')",
-        """
-        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts, bytes)
-        VALUES ('outbox', -1, 'outbox', gen_random_uuid(), '0/1', now() - interval '8 minutes', '', 'spilled', 0, '{}', '{}', '{}', 0)
-        """);
-    beat();
+        "SELECT pg_drop_replication_slot(slot) FROM unnest(ARRAY(SELECT outbox_give_up_slots('outbox'))) AS slot");
 
-    MonitorStatus status = poll();
-    assertThat(kinds(status))
-        .containsExactlyInAnyOrder(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_CONSUMER);
-    assertThat(check(status).state()).isEqualTo(CheckState.CRITICAL);
+    assertThat(check(poll()).line()).startsWith("WARNING").contains("dropped the slot for good");
+  }
+
+  @Test
+  void should_name_the_transaction_that_makes_the_outbox_grow() throws Exception {
+    try (Connection report = DATABASE.server().connect()) {
+      Sql.run(report, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      sql(
+          "SELECT count(outbox_write('order', 'o-1', 'OrderPlaced', '{}')) FROM generate_series(1, 12000)",
+          "DELETE FROM outbox",
+          "VACUUM outbox");
+      int process = report.unwrap(PGConnection.class).getBackendPID();
+
+      assertThat(poll().findings())
+          .filteredOn(finding -> finding.kind() == FindingKind.VACUUM_BLOCKED)
+          .flatMap(Finding::actions)
+          .anyMatch(action -> action.contains("pg_terminate_backend(%d)".formatted(process)));
+
+      Sql.run(report, "COMMIT");
+      assertThat(kinds(poll())).doesNotContain(FindingKind.VACUUM_BLOCKED);
+    }
   }
 
   @Test
@@ -209,16 +225,6 @@ class DiscoveryIT {
 
       assertThat(polls).containsSequence(List.of(FindingKind.EVENTS_PARKED), List.of());
     }
-  }
-
-  @Test
-  void should_measure_the_safety_copies() throws Exception {
-    sql(
-        "INSERT INTO outbox_copies SELECT '0/1', now(), 'outbox', 1, 0, n, gen_random_uuid(), to_json(repeat('x', 1000)) FROM generate_series(1, 1000) AS n",
-        "ANALYZE outbox_copies");
-
-    assertThat(poll().servers().get(0).look().sample().around().copiesBytes().value())
-        .hasValueSatisfying(bytes -> assertThat(bytes).isBetween(1_000_000L, 2_000_000L));
   }
 
   @Test

@@ -108,7 +108,7 @@ class ConfigLoaderTest {
                 provider-idle-limit: PT40H
                 outboxes:
                   - {mode: polling}
-                  - {table: other, mode: wal-message, slot: other, publication: p}
+                  - {table: other, mode: retained, slot: other, publication: p}
                 canary: {slots: [other]}
             connect-clusters:
               - name: main
@@ -127,7 +127,7 @@ class ConfigLoaderTest {
     assertThat(server.outboxes())
         .containsExactly(
             new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, null),
-            new OutboxWatch("public", "other", OutboxMode.WAL_MESSAGE, "other", "p"));
+            new OutboxWatch("public", "other", OutboxMode.RETAINED, "other", "p"));
     assertThat(server.canary())
         .isEqualTo(new CanaryConfig(Duration.ofMinutes(1), Set.of("other"), "", null));
     ConnectClusterConfig cluster = config.connectClusters().get(0);

@@ -105,7 +105,7 @@ class AnswersTest {
   }
 
   @Test
-  void should_know_no_position_while_only_fallback_rows_were_sent() {
+  void should_know_no_position_while_only_rows_from_the_table_were_sent() {
     String offsets =
         """
         {"offsets":[{"partition":{"server":"outbox"},"offset":{"lsn_commit":0,"outbox_session":""}}]}

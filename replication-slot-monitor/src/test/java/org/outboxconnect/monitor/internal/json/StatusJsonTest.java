@@ -115,7 +115,7 @@ class StatusJsonTest {
     assertThat(outbox.at("/severity").textValue()).isEqualTo("warning");
     assertThat(outbox.at("/cause").textValue()).contains("7 events");
     assertThat(outbox.at("/actions")).hasSize(1);
-    assertThat(outbox.at("/actions/0").textValue()).contains("outboxctl recover");
+    assertThat(outbox.at("/actions/0").textValue()).contains("repair.sql");
     assertThat(outbox.at("/kept_rows").longValue()).isEqualTo(7);
     assertThat(outbox.at("/oldest_kept_age_seconds").longValue()).isEqualTo(240);
   }

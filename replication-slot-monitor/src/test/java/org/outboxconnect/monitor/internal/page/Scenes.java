@@ -17,7 +17,6 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
-import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.ConnectorStatus;
 import org.outboxconnect.diagnosis.internal.status.Look;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
@@ -58,11 +57,9 @@ final class Scenes {
         "public.outbox",
         "cdc",
         List.of(SLOT),
-        false,
         delay,
         delay,
         delay,
-        new WaitingRows(count, Duration.ZERO),
         new RelayStatus.Parked(0, "", "", false),
         errors,
         2 * count,
@@ -71,7 +68,7 @@ final class Scenes {
         null,
         List.of(),
         "",
-        null);
+        new RelayStatus.Pending(count, 16_384L));
   }
 
   private static MonitorStatus scene(RelayStatus row, List<DeadLetters> rows, String state) {

@@ -154,7 +154,7 @@ class ServerWatchTest {
       see(watch);
     }
     assertThat(oldest(watch.status())).isPositive();
-    look.mode = OutboxMode.WAL_MESSAGE;
+    look.mode = OutboxMode.CDC;
     assertThat(oldest(see(watch))).isNull();
   }
 

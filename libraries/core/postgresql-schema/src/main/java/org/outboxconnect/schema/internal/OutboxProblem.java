@@ -79,22 +79,6 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Returns advice on how to make the relay publish the waiting fallback rows. A fallback row is an
-   * event that stays in the outbox table because the slot cannot deliver it. The advice has the
-   * same form as the result of {@link #remedy()}.
-   */
-  public static String remedyForFallbackRows(
-      String relay, @Nullable OutboxProblem problem, Command outboxctl) {
-    if (problem != null) {
-      return problem.remedy(outboxctl);
-    }
-    return relay.equals("cdc")
-        ? "start or resume the connector, which sends them by itself; if they stay, run "
-            + outboxctl.of("recover")
-        : "run " + outboxctl.of("recover");
-  }
-
-  /**
    * Returns advice on how to fix the problem, for an operator who has outboxctl. The advice is an
    * imperative sentence without a full stop, and has its commands in backticks.
    */

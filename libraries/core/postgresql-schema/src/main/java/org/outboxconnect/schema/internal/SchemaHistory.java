@@ -21,7 +21,10 @@ public record SchemaHistory(List<Migration> migrations) {
       Map.of(
           "outbox_registry", List.of("messages_until", "retired_after", "publication_entry"),
           "outbox_held", List.of("transaction_id", "relation", "change"),
-          "outbox_slots", List.of("decodable_with", "in_repair", "relay_lsn"));
+          "outbox_slots", List.of("decodable_with", "in_repair", "relay_lsn"),
+          "outbox_held_slots", List.of("session_place"),
+          "outbox_baselines",
+              List.of("history_after", "history_until", "history_writers", "history_lsn"));
 
   /** The history of the outbox. */
   public static final SchemaHistory OUTBOX = parse(SchemaFiles.read("outbox-history.txt"));

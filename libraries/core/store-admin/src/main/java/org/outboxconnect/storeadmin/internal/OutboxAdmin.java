@@ -40,22 +40,6 @@ public interface OutboxAdmin extends Installable {
   long cleanUp(Duration retention);
 
   /**
-   * Marks stored events as published if a CDC relay has delivered them, and returns their number.
-   * This is not needed with a polling relay, which marks its events itself.
-   */
-  default long markPublished() {
-    return 0;
-  }
-
-  /**
-   * Whether {@link #markPublished} has to be called, because the relay does not mark the events
-   * that it has delivered.
-   */
-  default boolean needsMarking() {
-    return false;
-  }
-
-  /**
    * Returns the name of the setting that makes the store delete published events by itself. The
    * result is empty if the store does not do that.
    */
@@ -104,7 +88,7 @@ public interface OutboxAdmin extends Installable {
    *
    * @param waiting the number of unpublished events, counted up to 100,000 in an SQL database, and
    *     up to 10,000 in a document store. With a CDC relay, it includes the held events, and is
-   *     an estimate above 100,000.
+   *     an estimate above 10,000.
    * @param oldestAge the age of the oldest unpublished event, not counting the events that are
    *     being replayed. It is zero if there is no such event
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind
@@ -172,13 +156,7 @@ public interface OutboxAdmin extends Installable {
       boolean reportsProgress,
       long quarantined,
       @Nullable String problemCode,
-      List<Finding> findings) {
-
-    /** Always 0. */
-    public long fallbackRows() {
-      return 0;
-    }
-  }
+      List<Finding> findings) {}
 
   /** A running polling relay, and the number of buckets whose events it publishes. */
   record Instance(String name, int buckets) {

@@ -43,13 +43,7 @@ public interface PendingEvents {
     /** The event waits for a topic that is missing, or to which access is denied. */
     AWAITS_TOPIC,
     /** The event waits for another event, or for the relay. */
-    QUEUED,
-    /**
-     * The command {@code outboxctl spill} has moved the event from the slot into a table, where the
-     * event waits for the CDC relay to read it. The event cannot be corrected or discarded in this
-     * state.
-     */
-    SPILLED
+    QUEUED
   }
 
   /**

@@ -35,9 +35,6 @@ final class Format {
   }
 
   static String rows(WaitingRows rows) {
-    if (rows.estimated()) {
-      return "about " + Human.count(rows.count());
-    }
     return rows.count() == WaitingRows.LIMIT
         ? "more than " + Human.count(WaitingRows.LIMIT - 1)
         : Human.count(rows.count());

@@ -2,7 +2,6 @@ package org.outboxconnect.diagnosis.internal.checkup;
 
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
-import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 
@@ -28,11 +27,9 @@ public final class StoreStatus {
         table,
         relay.kind(),
         List.of(),
-        false,
         status.oldestAge(),
         relay.reportsProgress() ? status.delay() : null,
         null,
-        WaitingRows.NONE,
         new RelayStatus.Parked(
             status.parked(),
             parked == null ? "" : parked.id(),

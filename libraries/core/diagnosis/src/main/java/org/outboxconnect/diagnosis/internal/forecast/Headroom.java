@@ -53,14 +53,15 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
    * Measures a slot's headroom.
    *
    * @param inactive how long the slot has been inactive
+   * @param pendingBytes the disk space of the outboxes' pending rows
    */
   public static Headroom of(
-      SlotSample slot, Surroundings around, Duration inactive, Limits limits) {
+      SlotSample slot, Surroundings around, Duration inactive, Limits limits, long pendingBytes) {
     if (slot.keptFrom() == null) {
       return NONE; // headroom does not apply to a lost slot, or to one that retains no WAL
     }
     Optional<Room> room =
-        Stream.of(slotKeep(slot, around), walVolume(around, limits))
+        Stream.of(slotKeep(slot, around), walVolume(around, limits, pendingBytes))
             .flatMap(Optional::stream)
             .min(Comparator.comparingLong(Room::bytes));
     Optional<Time> time =
@@ -84,7 +85,7 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
     return Optional.of(new Room(Limit.SLOT_KEEP_SIZE, rounded));
   }
 
-  private static Optional<Room> walVolume(Surroundings around, Limits limits) {
+  private static Optional<Room> walVolume(Surroundings around, Limits limits, long pendingBytes) {
     Long volume = limits.walVolumeBytes();
     return volume == null
         ? Optional.empty()
@@ -92,7 +93,16 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
             .walDirectory()
             .value()
             .map(WalDirectory::bytes)
-            .map(used -> new Room(Limit.WAL_VOLUME, Math.max(0, volume - used)));
+            .map(wal -> new Room(Limit.WAL_VOLUME, walThatFits(volume, wal, pendingBytes)));
+  }
+
+  /**
+   * Returns how much more WAL fits on a volume that also holds the pending rows. Those rows keep
+   * growing in their present proportion to the WAL, but no faster than the WAL, which records them.
+   */
+  private static long walThatFits(long volume, long wal, long pending) {
+    double rowsPerWalByte = Math.min(1, (double) pending / Math.max(1, wal));
+    return Math.round(Math.max(0, volume - wal - pending) / (1 + rowsPerWalByte));
   }
 
   private static Optional<Time> idleTimeout(

@@ -87,9 +87,11 @@ record OutboxProbes(
             : session.ask(open -> table.publication(open, publication)),
         session.ask(table::statistics),
         switch (outbox.mode()) {
-          case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session, status);
+          case POLLING, TRANSIENT -> table.unmarked(session, status);
           case RETAINED, CDC ->
-              behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
+              status != null && status.keepsRows()
+                  ? table.unmarked(session, status)
+                  : behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
           case ONE_TABLE -> stayed.read(session, table);
         },
         status,

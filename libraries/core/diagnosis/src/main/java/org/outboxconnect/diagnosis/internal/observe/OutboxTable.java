@@ -1,5 +1,7 @@
 package org.outboxconnect.diagnosis.internal.observe;
 
+import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics.Blocker;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +49,28 @@ record OutboxTable(String schema, String table) {
       FROM outbox
       """;
 
+  /** The number of dead rows from which the monitor looks for a transaction that keeps them. */
+  private static final int MANY_DEAD_ROWS = 10_000;
+
+  /**
+   * Finds the oldest open transaction that began before the table's last vacuum. A transaction of
+   * another database holds back vacuum only if it has written.
+   */
+  private static final String VACUUM_BLOCKER =
+      """
+      SELECT pid, who, database, extract(epoch FROM clock_timestamp() - since) AS age FROM (
+        SELECT pid, pid || ' ' || coalesce(nullif(application_name, ''), usename::text, ''), datname, xact_start
+        FROM pg_catalog.pg_stat_activity
+        WHERE backend_type = 'client backend'
+          AND (backend_xid IS NOT NULL OR backend_xmin IS NOT NULL AND datname = pg_catalog.current_database())
+        UNION ALL
+        SELECT NULL, gid, database, prepared FROM pg_catalog.pg_prepared_xacts) AS open (pid, who, database, since)
+      WHERE since < (SELECT max(greatest(pg_catalog.pg_stat_get_last_vacuum_time(oid), pg_catalog.pg_stat_get_last_autovacuum_time(oid)))
+                     FROM outbox WHERE pg_catalog.pg_stat_get_dead_tuples(oid) >= %d)
+      ORDER BY since LIMIT 1
+      """
+          .formatted(MANY_DEAD_ROWS);
+
   private static final String BY_NAME =
       """
       p.puballtables
@@ -89,7 +113,21 @@ record OutboxTable(String schema, String table) {
    * catalogs, so that an ACCESS EXCLUSIVE lock on the table doesn't make the monitor wait.
    */
   OutboxStatistics statistics(Session session) throws SQLException {
-    return session.one(WITH + STATISTICS, this::counters, schema, table);
+    OutboxStatistics found = session.one(WITH + STATISTICS, this::counters, schema, table);
+    List<Blocker> blockers =
+        found.deadRows() < MANY_DEAD_ROWS
+            ? List.of()
+            : session.list(WITH + VACUUM_BLOCKER, OutboxTable::blocker, schema, table);
+    return blockers.isEmpty()
+        ? found
+        : new OutboxStatistics(
+            found.rows(), found.deadRows(), found.inserted(), found.deleted(), blockers.get(0));
+  }
+
+  private static Blocker blocker(Row row) throws SQLException {
+    return new Blocker(
+        new Oldest(row.age("age"), row.textOrNull("database"), row.text("who")),
+        row.intOrNull("pid"));
   }
 
   private OutboxStatistics counters(Row row) throws SQLException {
@@ -137,13 +175,7 @@ record OutboxTable(String schema, String table) {
    * age of the oldest row matters most.
    *
    * <p>The monitor uses this method only where a null in {@code published_at} proves that the row
-   * is waiting. That is true of two kinds of outbox. The first kind has a polling relay, which sets
-   * {@code published_at} on each row that it publishes.
-   *
-   * <p>The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}. These modes
-   * normally leave no rows, and {@code outbox_write} sets {@code published_at} even on the row that
-   * it inserts and deletes at once. In such an outbox, a null normally identifies a <i>fallback
-   * row</i>, which is an event that stays in the table because the slot cannot deliver it.
+   * is waiting. That is true under polling, and for every outbox from V37 on.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
@@ -160,10 +192,11 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows that the CDC relay has yet to publish. With CDC, {@code published_at} is set
-   * only some time after a row was published, so a null in that column does not prove that the row
-   * is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to its
-   * slot. A row that is older than {@code lag} is taken to be published, and is not counted.
+   * Counts the rows that the CDC relay has yet to publish, for an outbox that is not known to have
+   * the schema V37. Before V37, {@code published_at} is set only some time after a row was
+   * published, so a null in that column does not prove that the row is waiting. {@code lag} is the
+   * age of the oldest WAL that the relay has not confirmed to its slot. A row that is older than
+   * {@code lag} is taken to be published, and is not counted.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

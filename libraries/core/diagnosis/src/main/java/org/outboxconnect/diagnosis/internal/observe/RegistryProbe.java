@@ -11,7 +11,6 @@ import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
-import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.OutboxProblem;
@@ -158,14 +157,9 @@ final class RegistryProbe {
             row.text("outbox_table"),
             row.text("relay"),
             row.texts("slots"),
-            row.flag("messages"),
             row.ageOrNull("max_event_seconds"),
             row.ageOrNull("delay_seconds"),
             row.ageOrNull("heartbeat_seconds"),
-            new WaitingRows(
-                row.number("fallback_rows"),
-                row.age("fallback_seconds"),
-                row.flag("fallback_rows_estimated")),
             new RelayStatus.Parked(
                 row.number("parked_events"),
                 row.text("parked_event_id"),
@@ -181,7 +175,10 @@ final class RegistryProbe {
             problem == null ? null : problem.code(),
             row.instances("instances"),
             home.roleSuffix(),
-            row.textOrNull("unfinished_check"));
+            row.flag("keeps_rows")
+                ? new RelayStatus.Pending(
+                    row.numberOrNull("pending_count"), row.numberOrNull("table_size"))
+                : null);
     // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of
     // relay as "cdc" or "polling", use that kind. An outbox of the kind "unknown" counts as CDC if
     // its table is in the publication. An outbox of the kind "switching" counts as CDC if its table

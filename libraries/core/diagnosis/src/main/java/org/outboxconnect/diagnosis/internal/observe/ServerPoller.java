@@ -207,8 +207,7 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::statistics),
             current.ask(ServerProbes::archiver),
             walDirectory.reading(current, now),
-            current.ask(ServerProbes::lacksStandbys),
-            current.ask(ServerProbes::copiesBytes));
+            current.ask(ServerProbes::lacksStandbys));
     boolean standby = found.position().standby();
     Discovery registered = registry.read(current, standby);
     stayed.reset();

@@ -85,24 +85,6 @@ final class ServerProbes {
             row -> row.flag("waits"));
   }
 
-  /**
-   * Reads the size of the table {@code outbox_copies}, which holds the copies from which events can
-   * be restored if a slot is lost. The size comes from the statistics of the last vacuum or
-   * analyze. This method does not measure the table's files, because that would wait for a lock on
-   * the table.
-   */
-  static long copiesBytes(Session session) throws SQLException {
-    return session.one(
-        """
-      SELECT coalesce(sum(part.relpages), 0)::int8 * pg_catalog.current_setting('block_size')::int8 AS bytes
-      FROM pg_catalog.pg_class AS copies
-      JOIN pg_catalog.pg_class AS part ON part.oid = ANY (ARRAY[copies.oid, copies.reltoastrelid]
-        || ARRAY(SELECT indexrelid FROM pg_catalog.pg_index WHERE indrelid IN (copies.oid, copies.reltoastrelid)))
-      WHERE copies.relname = 'outbox_copies' AND copies.relkind = 'r'
-      """,
-        row -> row.number("bytes"));
-  }
-
   static Checkpoint checkpoint(Session session) throws SQLException {
     return session.one(
         "SELECT extract(epoch FROM clock_timestamp() - checkpoint_time) AS age FROM pg_catalog.pg_control_checkpoint()",

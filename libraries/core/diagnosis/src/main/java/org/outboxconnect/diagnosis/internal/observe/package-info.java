@@ -1,6 +1,6 @@
 /**
  * Samples a server with SQL, without interfering with its workload. In the monitor's code, a probe
- * is one such query; it is unrelated to the CDC relay's probe rows.
+ * is one such query.
  */
 @NullMarked
 package org.outboxconnect.diagnosis.internal.observe;

@@ -84,7 +84,8 @@ public record Assessor(
 
   private Situation situation(
       ServerSample sample, SlotSample slot, SlotHistory moves, WalLoad load) {
-    Headroom headroom = Headroom.of(slot, sample.around(), moves.inactive(), limits);
+    long pending = sample.outboxes().stream().mapToLong(OutboxSample::pendingBytes).sum();
+    Headroom headroom = Headroom.of(slot, sample.around(), moves.inactive(), limits, pending);
     Duration window = Situation.trendWindow(thresholds, Forecast.of(headroom, load, false));
     boolean stuck = isStuck(moves, window);
     return new Situation(
@@ -129,24 +130,9 @@ public record Assessor(
               .doing(
                   sample.isOneTableSlot(name)
                       ? "Check whether the slot was synced. If not, repair the setup (docs/guides/one-table.md#repair-the-setup)"
-                      : "Keep the connector stopped, and check whether the slot was synced (docs/operations/failover.md)");
+                      : "Check whether the slot was synced, and that the connector reads this server (docs/operations/failover.md)");
     } else {
-      judgement =
-          Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
-              .because(
-                  "Events are not being published",
-                  "the slot does not exist. It was never created, was dropped, or did not survive a failover or restore")
-              .doing(
-                  "Create the slot and resend the fallback rows with "
-                      + commands
-                          .of(sample.connectors().get(name))
-                          .recover(
-                              sample.outboxesOf(name).isEmpty()
-                                  ? null
-                                  : sample.outboxesOf(name).get(0).status())
-                      + SlotRules.RESTORES_COPIES,
-                  SlotRules.WRITE_ONLY_THE_GAP,
-                  "After a failover, prepare the standby for the next one (docs/operations/failover.md)");
+      judgement = SlotRules.missing(name, sample, commands.of(sample.connectors().get(name)));
     }
     if (sample.isOneTableSlot(name)) {
       judgement =

@@ -143,6 +143,18 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return SPILL + of(null).outboxctl("spill", outbox);
   }
 
+  /**
+   * Formats the command that repairs a slot or publication. A schema before V37 has to be upgraded,
+   * which also restores the events that it has stored.
+   */
+  String repair(@Nullable RelayStatus outbox) {
+    return outbox == null || outbox.keepsRows() ? recover(outbox) : upgrade(outbox);
+  }
+
+  String upgrade(RelayStatus outbox) {
+    return outboxctl("install", outbox) + " (docs/operations/upgrading.md)";
+  }
+
   String recover(@Nullable RelayStatus outbox) {
     return outboxctl("recover" + schema(outbox)) + " (docs/operations/slot-recovery.md)";
   }

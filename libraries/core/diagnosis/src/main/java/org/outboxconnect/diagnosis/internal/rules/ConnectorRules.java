@@ -26,7 +26,7 @@ public final class ConnectorRules {
   private static final Duration REMEMBERED = Duration.ofHours(1);
 
   static final String WRITE_AGAIN =
-      "Write the lost transient and WAL-message events again (docs/operations/slot-recovery.md#what-can-still-be-lost)";
+      "Find out whether events are missing, and write those again (docs/operations/slot-recovery.md#what-can-still-be-lost)";
 
   private static final String NOT_PUBLISHED = "Events are not being published";
 
@@ -148,8 +148,14 @@ public final class ConnectorRules {
    * <p>However, the slot stops being ahead as soon as the connector stores newer offsets. After
    * that, the only sign of a recreated slot is that PostgreSQL's decoding statistics for the slot
    * have started over. This rule therefore reports that sign too.
+   *
+   * <p>Neither sign is a fault if the slot's outboxes keep their rows. The connector then sends
+   * from the table whatever the slot has skipped.
    */
   static Optional<Judgement> gap(Situation now) {
+    if (now.keepsRows()) {
+      return Optional.empty();
+    }
     Duration ahead = now.history().aheadOfConnect();
     Judgement.Draft draft = now.draft(FindingKind.GAP, Severity.CRITICAL);
     Optional<Duration> recreated =
@@ -159,8 +165,7 @@ public final class ConnectorRules {
     if (now.history().looks() >= 2
         && !ahead.isZero()
         && reached(ahead, now.limits().gapFor())
-        && now.connector().isPresent()
-        && !now.mayBeSpilled()) {
+        && now.connector().isPresent()) {
       draft
           .seconds("ahead", ahead)
           .because(
@@ -179,7 +184,7 @@ public final class ConnectorRules {
     }
     return draft.doing(
         "Do not drop the slot: it holds the events written since then",
-        "Repair the offsets and resend the unpublished rows with " + now.recover(),
+        "Repair the connector and its offsets with " + now.recover(),
         WRITE_AGAIN);
   }
 
@@ -264,9 +269,11 @@ public final class ConnectorRules {
                                             "Stop the connector now, so that the slot keeps new events",
                                             "PUT",
                                             "/stop"),
-                                    "Correct that setting as in connector-configs/outbox-debezium.json, then resume it with "
-                                        + now.recover(),
-                                    WRITE_AGAIN))
+                                    "Move the connector to OutboxCdcSource with "
+                                        + now.commands().outboxctl("install"),
+                                    now.keepsRows()
+                                        ? "Check that it then delivers the skipped events, whose rows are still in the table"
+                                        : WRITE_AGAIN))
                     .stream())
         .findFirst();
   }

@@ -137,8 +137,10 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         POSSIBLE_GAP,
         Severity.CRITICAL,
         "Events may have been lost: " + status.possibleGap(),
-        "If you have not yet done so, run " + commands.recover(status) + SlotRules.RESTORES_COPIES,
-        "If the gap remains, find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
+        status.keepsRows()
+            ? "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself"
+            : "First restore the stored events with " + commands.upgrade(status),
+        "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
         "Then acknowledge the gap as " + housekeeper() + ": " + call("outbox_clear_gap", ""));
   }
 

@@ -10,6 +10,8 @@ public enum FindingKind {
   NEEDS_REPAIR("OutboxNeedsRepair", "outbox-problem"),
   POSSIBLE_GAP("OutboxPossibleGap"),
   FALLBACK_ROWS("OutboxFallbackRows"),
+  SCHEMA_OUTDATED("OutboxSchemaOutdated"),
+  VACUUM_BLOCKED("OutboxVacuumBlocked"),
   EVENTS_PARKED("OutboxEventsParked", "parked-events"),
   EVENTS_QUARANTINED("OutboxEventsQuarantined", "quarantined-events"),
   PUBLISH_ERRORS("OutboxPublishErrors"),
@@ -103,6 +105,11 @@ public enum FindingKind {
         && other != EVENTS_PARKED
         && !(this == EVENTS_PARKED && other == NO_RELAY)
         && CAUSES_FIRST.indexOf(this) < CAUSES_FIRST.indexOf(other);
+  }
+
+  /** Whether this kind of finding reports a slot or publication that cannot deliver events. */
+  public boolean isBrokenSlot() {
+    return this == SLOT_LOST || this == SLOT_MISSING || this == PUBLICATION_WRONG;
   }
 
   /** The verdict of a slot with this finding. */

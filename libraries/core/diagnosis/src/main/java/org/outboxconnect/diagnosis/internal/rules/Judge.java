@@ -23,7 +23,8 @@ final class Judge {
           Verdict.TRANSACTION_PINNED,
           Verdict.IDLE_PINNED,
           Verdict.FROZEN_CONSUMER,
-          Verdict.NO_CONSUMER);
+          Verdict.NO_CONSUMER,
+          Verdict.PUBLICATION_WRONG);
 
   /**
    * The verdicts for a slot that retains WAL because its connector is stalled or slow. In these

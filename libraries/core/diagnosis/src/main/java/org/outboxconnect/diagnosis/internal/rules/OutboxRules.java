@@ -1,5 +1,6 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.FALLBACK_ROWS;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.NEEDS_REPAIR;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.STATUS_UNKNOWN;
@@ -10,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.Installations;
@@ -41,9 +41,6 @@ public record OutboxRules(
     @Nullable ConnectSample connector,
     Commands commands) {
 
-  private static final Set<FindingKind> BROKEN_SLOT =
-      Set.of(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING, FindingKind.PUBLICATION_WRONG);
-
   /** The age of the oldest undelivered event; null if unknown. */
   public @Nullable Duration oldest() {
     return Stream.concat(Stream.ofNullable(estimate), disconnected().stream())
@@ -56,10 +53,12 @@ public record OutboxRules(
     List<Diagnosis> all = new ArrayList<>();
     Optional<Diagnosis> late = delay().flatMap(this::late);
     late.or(this::unknown).ifPresent(all::add);
-    outbox.kept().flatMap(this::fallback).ifPresent(all::add);
+    outbox.kept().flatMap(this::stayed).ifPresent(all::add);
     Optional.ofNullable(outbox.gap()).map(oneTable()::possibleGap).ifPresent(all::add);
+    outbox.statistics().value().flatMap(this::vacuumBlocked).ifPresent(all::add);
     RelayStatus status = outbox.status();
     if (status != null) {
+      outdated(status).ifPresent(all::add);
       problem(status, late.isPresent()).ifPresent(all::add);
       all.addAll(new EventRules(status, limits, commands).diagnoses());
       DelayRules.noRelay(status).ifPresent(all::add);
@@ -115,9 +114,8 @@ public record OutboxRules(
   }
 
   private Optional<Delay> delay() {
-    // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have
-    // their own diagnosis. A fallback row is an event that stays in the outbox table because the
-    // slot cannot deliver it.
+    // Ignore the estimate if it is the age of the oldest row that stayed in a one-table setup,
+    // because those rows have their own diagnosis.
     Optional<Delay> estimated =
         Optional.ofNullable(estimate)
             .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
@@ -161,13 +159,11 @@ public record OutboxRules(
     DelayRules rules = new DelayRules(delay.time(), severity, commands);
     String slotName = outbox.watch().slot();
     for (SlotAssessment each : slots) {
-      // A slot that no standby synchronizes still delivers.
-      Judgement slot =
-          each.judgements().stream()
-              .filter(found -> found.kind() != FindingKind.SLOT_ORPHANED)
-              .findFirst()
-              .orElse(each.judgement());
-      if (slotName != null && slot.severity() != Severity.OK && slot.verdict() != Verdict.LAGGING) {
+      Judgement slot = each.judgements().stream().filter(this::canDelay).findFirst().orElse(null);
+      if (slotName != null
+          && slot != null
+          && slot.severity() != Severity.OK
+          && slot.verdict() != Verdict.LAGGING) {
         return Optional.of(rules.behindSlot(slot));
       }
     }
@@ -179,6 +175,18 @@ public record OutboxRules(
         Optional.ofNullable(outbox.status())
             .flatMap(rules::explainedBy)
             .orElseGet(() -> rules.behindConnector(stalled)));
+  }
+
+  /**
+   * Whether a slot's fault can be the reason why events are late. A slot that no standby
+   * synchronizes still delivers, and the table replaces a broken slot if the outbox keeps its rows.
+   */
+  private boolean canDelay(Judgement slot) {
+    return slot.kind() != FindingKind.SLOT_ORPHANED && !(outbox.keepsRows() && isBroken(slot));
+  }
+
+  private static boolean isBroken(Judgement slot) {
+    return slot.kind() != null && slot.kind().isBrokenSlot();
   }
 
   private Optional<Diagnosis> unknown() {
@@ -229,30 +237,49 @@ public record OutboxRules(
                 cannotTell
                     + "no connector has written heartbeats to outbox_heartbeat"
                     + (disconnected().isEmpty() ? "" : ", and none is connected to the slot"),
-                "Start OutboxCdcSource (connector-configs/outbox-cdc.json), or Debezium's own class with connector-configs/outbox-debezium.json",
+                "Start OutboxCdcSource (connector-configs/outbox-cdc.json)",
                 "To upgrade an existing installation, follow docs/operations/upgrading.md"));
   }
 
-  private Optional<Diagnosis> fallback(WaitingRows rows) {
-    Severity byAge = new Delay(rows.oldest(), false).severity(limits);
-    // In the one-table setup, no relay sends these rows, so waiting cannot help.
-    Severity severity =
-        outbox.isOneTable() && rows.count() > 0 ? byAge.atLeast(Severity.WARNING) : byAge;
+  /** Diagnoses the rows that stayed in a one-table setup, which no relay sends by itself. */
+  private Optional<Diagnosis> stayed(WaitingRows rows) {
     return when(
-        severity != Severity.OK,
+        rows.count() > 0,
         FALLBACK_ROWS,
-        severity,
+        new Delay(rows.oldest(), false).severity(limits).atLeast(Severity.WARNING),
         "Not published for up to %s: %s stayed in the table because no working slot existed"
-            .formatted(text(rows.oldest()), events(rows.count(), rows.estimated())),
-        outbox.isOneTable() ? oneTable().sendRows() : "To deliver them, " + remedyForRows());
+            .formatted(text(rows.oldest()), events(rows.count())),
+        oneTable().sendRows());
   }
 
-  private String remedyForRows() {
-    RelayStatus status = outbox.status();
-    return status == null
-        ? OutboxProblem.remedyForFallbackRows("unknown", null, commands.forRemedy(null))
-        : OutboxProblem.remedyForFallbackRows(
-            status.relay(), problemOf(status), commands.forRemedy(status));
+  /** Diagnoses a table that grows beside an old snapshot. A short one is normal, as in a backup. */
+  private Optional<Diagnosis> vacuumBlocked(OutboxStatistics table) {
+    OutboxStatistics.Blocker blocker = table.vacuumBlocker();
+    if (blocker == null) {
+      return Optional.empty();
+    }
+    Duration age = blocker.transaction().age();
+    return Optional.of(
+        Diagnosis.of(
+            FindingKind.VACUUM_BLOCKED,
+            Situation.reached(age, limits.transactionWarning()) ? Severity.WARNING : Severity.INFO,
+            "The table grows with every event: vacuum has to keep %d dead rows for the transaction of %s, which has been open for %s"
+                .formatted(
+                    table.deadRows(), OldestTransaction.named(blocker.transaction()), text(age)),
+            blocker.process() == null
+                ? "Have its coordinator commit it or roll it back"
+                : "Let that transaction end, or run `SELECT pg_terminate_backend(%d)`"
+                    .formatted(blocker.process())));
+  }
+
+  /** Diagnoses a CDC outbox before V37. Polling works on such a schema, so it is not reported. */
+  private Optional<Diagnosis> outdated(RelayStatus status) {
+    return when(
+        !status.keepsRows() && !outbox.slots().isEmpty(),
+        FindingKind.SCHEMA_OUTDATED,
+        Severity.WARNING,
+        "The loss of the slot can lose events, and this release's connector cannot start: the schema is older than V37",
+        "Upgrade it with " + commands.upgrade(status));
   }
 
   private static @Nullable OutboxProblem problemOf(RelayStatus status) {
@@ -277,14 +304,17 @@ public record OutboxRules(
     boolean reportedForSlot =
         slots.stream()
             .flatMap(slot -> slot.judgements().stream())
-            .anyMatch(
-                judgement -> judgement.kind() != null && BROKEN_SLOT.contains(judgement.kind()));
+            .anyMatch(OutboxRules::isBroken);
+    boolean isWarning =
+        status.readsTable() || List.of("relay_switching", "relay_unknown").contains(problem.code());
     return when(
         !(problem.needsRecovery() && (maybePolled || reportedForSlot)),
         NEEDS_REPAIR,
-        problem.code().equals("relay_switching") ? Severity.WARNING : Severity.CRITICAL,
+        isWarning ? Severity.WARNING : Severity.CRITICAL,
         problem.text().replaceFirst("\\.$", ""),
-        "To repair it, " + problem.remedy(commands.forRemedy(status)),
+        problem.isAboutSlot() && !status.keepsRows()
+            ? "To repair it, run " + commands.upgrade(status)
+            : "To repair it, " + problem.remedy(commands.forRemedy(status)),
         "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
             .formatted(status.home()));
   }

@@ -4,7 +4,6 @@ import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
 
@@ -142,8 +141,7 @@ final class ProgressRules {
                 ? "the outbox is idle, and the connector has no heartbeats to advance the slot"
                 : "the connector confirms nothing, and the monitor cannot tell whether events are waiting")
         .doing(
-            "Use OutboxCdcSource, or set Debezium's heartbeat.action.query to `%sSELECT outbox_beat('%s')`"
-                .formatted(Installations.IN_EITHER_SCHEMA, now.slot().name()),
+            "Use OutboxCdcSource, which writes heartbeats. A Debezium connector needs heartbeat.interval.ms and heartbeat.action.query",
             "Add outbox_heartbeat to the publication: run schema/admin/2_publication.sql",
             "Until then, any committed event advances the slot");
   }

@@ -144,33 +144,45 @@ record Situation(
     return history.wasHalted(limits.confirmFlat());
   }
 
+  /** The status of the slot's first outbox; null if it has no registered outbox. */
+  @Nullable RelayStatus status() {
+    return outboxes().isEmpty() ? null : outboxes().get(0).status();
+  }
+
   String recover() {
-    return commands.recover(outboxes().isEmpty() ? null : outboxes().get(0).status());
+    return commands.repair(status());
+  }
+
+  /** Whether the slot's outboxes keep their rows, so that no fault of the slot loses an event. */
+  boolean keepsRows() {
+    return server.keepsRowsOf(slot.name());
   }
 
   /**
-   * Returns the status of an outbox that OutboxCdcSource relays through this slot; empty if there
-   * is none. Only such an outbox allows a <i>spill</i>, in which {@code outboxctl spill} moves the
-   * slot's events into a table. No other connector sends the events from that table.
+   * Whether the connector delivers on time from the table, because the slot or its publication has
+   * a fault. The slot is then unused, although the connector works.
+   */
+  boolean isBypassed() {
+    RelayStatus status = status();
+    return status != null && status.readsTable() && hasHeartbeats() && !isLate();
+  }
+
+  /** Tells the operator what dropping the slot would do. */
+  String dropAdvice() {
+    return keepsRows()
+        ? "Do not drop the slot by hand. `outboxctl spill` drops it only if that loses no event"
+        : SlotRules.DROP_WARNING;
+  }
+
+  /**
+   * Returns the status of an outbox whose slot {@code outboxctl spill} may drop; empty if there is
+   * none. That requires OutboxCdcSource, because no other connector delivers from the table.
    */
   Optional<RelayStatus> cdcOutbox() {
     return outboxes().stream()
         .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-        .filter(RelayStatus::isCdc)
+        .filter(status -> status.isCdc() && status.keepsRows())
         .findFirst();
-  }
-
-  /**
-   * Whether a spill may be the reason why the slot is ahead of the offset that Kafka Connect has
-   * stored. Normally, a slot that is ahead of that offset may have skipped events. A spill also
-   * moves the slot past the offset, but skips no events.
-   *
-   * <p>Two conditions must hold. First, the slot must have a {@link #cdcOutbox}, because no spill
-   * is possible otherwise. Second, that outbox's status must report no possible gap, because it
-   * would report one if anything other than a spill had moved the slot.
-   */
-  boolean mayBeSpilled() {
-    return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
   }
 
   boolean hasHeartbeats() {

@@ -1,5 +1,8 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
@@ -9,7 +12,6 @@ import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.internal.standby.StandbyCopy;
 
@@ -20,21 +22,58 @@ import org.outboxconnect.internal.standby.StandbyCopy;
 final class SlotRules {
 
   /** The warning about the events that are lost if an operator drops a slot. */
-  static final String DROP_WARNING =
-      "Dropping a slot loses every transient and WAL-message event that it has not delivered; schema/recovery/retire_slot.sql copies them to the table first";
+  static final String DROP_WARNING = "Dropping the slot loses every change that it has not delivered";
 
-  static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
+  /** The impact of a broken slot or publication whose outboxes keep their rows. */
+  static final String READS_TABLE =
+      "No event is lost, and a running connector delivers from the table meanwhile";
+
+  private static final String ABSENT =
+      "the slot does not exist. It was never created, was dropped, or did not survive a failover or restore";
+
+  private static final String PREPARE_STANDBY =
+      "After a failover, prepare the standby for the next one (docs/operations/failover.md)";
 
   /**
-   * Tells the operator which events to write again after a slot was lost. {@code outboxctl recover}
-   * restores the events that it can, and reports a possible gap if others may be missing. The
-   * operator should write only those missing events again, because an event that is both restored
-   * and written again would arrive twice.
+   * Tells the operator which events to write again after the slot of a schema before V37 was lost.
+   * An event that the upgrade restores and that is also written again would arrive twice.
    */
-  static final String WRITE_ONLY_THE_GAP =
-      "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
+  private static final String WRITE_ONLY_THE_GAP =
+      "Write events again only if `outboxctl status` then reports a possible gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
 
   private SlotRules() {}
+
+  /** Describes an expected slot that does not exist. */
+  static Optional<Judgement> missing(String slot, ServerSample sample, Commands commands) {
+    RelayStatus outbox = sample.outboxOf(slot).map(OutboxSample::status).orElse(null);
+    if (outbox == null || !sample.keepsRowsOf(slot)) {
+      return Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
+          .because("Events are not being published", ABSENT)
+          .doing(
+              "Create the slot with " + commands.repair(outbox), WRITE_ONLY_THE_GAP, PREPARE_STANDBY);
+    }
+    Judgement.Draft draft = Judgement.of(FindingKind.SLOT_MISSING, Severity.WARNING);
+    return "slot_dropped".equals(outbox.problemCode())
+        ? draft
+            .because(READS_TABLE, "an operator has dropped the slot for good, so none is created")
+            .doing(
+                "Complete the upgrade or move for which the slot was dropped",
+                "Then bring the slot back with " + commands.recover(outbox),
+                "If the outbox is polled now, finish the switch instead (docs/operations/switching-relays.md)")
+        : draft.because(READS_TABLE, ABSENT).doing(healing(commands, outbox, PREPARE_STANDBY));
+  }
+
+  /** Returns the actions for a slot that the connector replaces by itself. */
+  private static String[] healing(Commands commands, @Nullable RelayStatus outbox, String last) {
+    return new String[] {
+      commands.request(
+          "Check that the connector runs. It creates a new slot once Kafka accepts its records",
+          "GET",
+          "/status"),
+      "If this lasts, read why in the worker's log, and run " + commands.recover(outbox),
+      last
+    };
+  }
 
   /**
    * Detects a lost slot, which is a slot that PostgreSQL has invalidated. This needs its own rule,
@@ -54,32 +93,46 @@ final class SlotRules {
         now.outboxes().isEmpty()
             ? ". If the slot belongs to another program than an outbox, replace it as that program's manual says instead"
             : "";
+    String cause =
+        reason == null
+            ? "PostgreSQL removed WAL that it needed"
+            : "PostgreSQL invalidated it (%s)".formatted(reason);
+    String prevent = "Find out why the slot was not read, and " + prevention + ofOtherProgram;
+    if (now.keepsRows()) {
+      return now.draft(FindingKind.SLOT_LOST, Severity.WARNING)
+          .because(READS_TABLE, "the slot can never be read again. " + cause)
+          .doing(healing(now.commands(), now.status(), prevent));
+    }
     return now.draft(FindingKind.SLOT_LOST, Severity.CRITICAL)
-        .because(
-            "Delivery has stopped, and the slot can never be read again",
-            "PostgreSQL %s"
-                .formatted(
-                    reason == null
-                        ? "removed WAL that it needed"
-                        : "invalidated it (%s)".formatted(reason)))
+        .because("Delivery has stopped, and the slot can never be read again", cause)
         .doing(
-            "Replace the slot with " + now.recover() + RESTORES_COPIES,
+            "Replace the slot with " + now.commands().repair(now.status()),
             WRITE_ONLY_THE_GAP,
-            "Find out why the slot was not read, and " + prevention + ofOtherProgram);
+            prevent);
   }
 
   static Optional<Judgement> publication(Situation now) {
     return now.outboxes().stream()
         .flatMap(outbox -> publicationFault(outbox).stream())
         .findFirst()
-        .flatMap(
-            fault ->
-                now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
-                    .because("Events are not being published", "%s".formatted(fault))
-                    .doing(
-                        "Do not recreate the publication or drop the slot by hand: that loses the slot's undelivered events",
-                        "Repair both and resend the fallback rows with " + now.recover(),
-                        "Find out when the publication changed, and resubmit the transient events that were written within a second of that change"));
+        .flatMap(fault -> wrongPublication(now, fault));
+  }
+
+  private static Optional<Judgement> wrongPublication(Situation now, String fault) {
+    if (now.keepsRows()) {
+      return now.draft(FindingKind.PUBLICATION_WRONG, Severity.WARNING)
+          .because(READS_TABLE, fault)
+          .doing(
+              "Repair the publication with " + now.recover(),
+              "Do that soon, because the slot retains WAL meanwhile",
+              "Find the migration or script that changed the publication, and correct it");
+    }
+    return now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
+        .because("Events are not being published", fault)
+        .doing(
+            "Do not recreate the publication or drop the slot by hand: that loses the slot's undelivered events",
+            "Repair both with " + now.commands().repair(now.status()),
+            "Find out when the publication changed, and resubmit the transient events that were written within a second of that change");
   }
 
   /**
@@ -105,13 +158,10 @@ final class SlotRules {
 
   static Optional<String> publicationFault(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
-    boolean rows =
-        watch.mode()
-            != OutboxMode.WAL_MESSAGE; // WAL messages arrive whatever tables the publication lists.
     return outbox
         .publication()
         .value()
-        .filter(found -> !found.exists() || (rows && !(found.hasTable() && found.inserts())))
+        .filter(found -> !found.exists() || !found.hasTable() || !found.inserts())
         .map(
             found ->
                 "publication [%s] %s (%s.%s)"
@@ -147,7 +197,7 @@ final class SlotRules {
         .doing(
             "Let its %s catch up, or end the transaction that pins it".formatted(now.reader()),
             "Watch the distance to wraparound: `SELECT datname, age(datfrozenxid) FROM pg_database`",
-            DROP_WARNING);
+            now.dropAdvice());
   }
 
   /**
@@ -170,7 +220,7 @@ final class SlotRules {
             "it has an unused logical slot that is not synced from the primary")
         .doing(
             "Check whether this server was the primary, and whether any connector reads from it",
-            "If not, drop the slot on this standby only; events that no other slot has delivered are lost with it",
+            "If not, drop the slot on this standby only. First read docs/runbooks/OutboxSlotOrphaned.md, because it can hold the only copy of some events",
             "Check that the primary's slot is then synced: `SELECT slot_name, synced FROM pg_replication_slots`");
   }
 
@@ -185,13 +235,18 @@ final class SlotRules {
         || !reached(lasted, now.limits().inactiveWarning())) {
       return Optional.empty();
     }
+    boolean keepsRows =
+        now.server().outboxes().stream()
+            .allMatch(outbox -> outbox.slots().isEmpty() || outbox.keepsRows());
     return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
         .because(
-            "A failover can lose events. "
+            (keepsRows ? "The slot would not survive a failover. " : "A failover can lose events. ")
                 + now.server().copyOn(now.slot()).problem(now.slot().name()))
         .doing(
             "Before you promote it, " + StandbyCopy.FIX,
-            "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it",
+            keepsRows
+                ? "If the standby has its own slot of that name, drop it there; the events are in the table"
+                : "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it",
             "Check on the standby that the slot is then synced and not temporary: `SELECT slot_name, synced, temporary FROM pg_replication_slots`");
   }
 

@@ -92,6 +92,7 @@ final class StallRules {
     boolean contradicted =
         reached(now.history().unusedWhileRunning(), now.limits().unusedWarning());
     if (now.isActive()
+        || now.isBypassed()
         || now.slot().isSyncedCopy()
         || now.slot().keptFrom() == null
         || !(reached(now.inactive(), now.limits().inactiveWarning())
@@ -120,7 +121,7 @@ final class StallRules {
                     "GET",
                     "/status"),
             "Start it, or check the worker's log: the brokers or PostgreSQL may be unreachable. After a failover, point it at the new primary",
-            SlotRules.DROP_WARNING);
+            now.dropAdvice());
   }
 
   /**

@@ -1,7 +1,6 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.stream.Stream;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -10,7 +9,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 
 /**
@@ -33,8 +31,6 @@ public record Capture(Map<String, String> settings, boolean startsAtSlot) {
           "schema.exclude.list",
           "table.include.list",
           "table.exclude.list",
-          "message.prefix.include.list",
-          "message.prefix.exclude.list",
           "skipped.operations",
           "publication.name",
           "heartbeat.action.query");
@@ -73,28 +69,16 @@ public record Capture(Map<String, String> settings, boolean startsAtSlot) {
    */
   public Optional<String> excluding(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
-    String table = watch.schema() + "." + watch.table();
-    RelayStatus status = outbox.status();
-    boolean messages = status == null ? watch.mode() == OutboxMode.WAL_MESSAGE : status.messages();
-    boolean rows = status != null || !messages;
     ConnectorModel model = new ConnectorModel(settings);
-    List<Optional<String>> keys = new ArrayList<>();
-    if (rows) {
-      keys.add(model.filterExcluding("schema", watch.schema()));
-      keys.add(model.filterExcluding("table", table));
-      keys.add(
-          where(
-              "skipped.operations",
-              value -> ConnectorModel.split(value.toLowerCase(Locale.ROOT)).contains("c")));
-      keys.add(
-          where(
-              "publication.name",
-              value -> watch.publication() != null && !value.equals(watch.publication())));
-    }
-    if (messages) {
-      keys.add(model.filterExcluding("message.prefix", "outbox." + table));
-    }
-    return keys.stream()
+    return Stream.of(
+            model.filterExcluding("schema", watch.schema()),
+            model.filterExcluding("table", watch.schema() + "." + watch.table()),
+            where(
+                "skipped.operations",
+                value -> ConnectorModel.split(value.toLowerCase(Locale.ROOT)).contains("c")),
+            where(
+                "publication.name",
+                value -> watch.publication() != null && !value.equals(watch.publication())))
         .flatMap(Optional::stream)
         .findFirst()
         .map(key -> key + "=" + settings.get(key));

@@ -15,10 +15,8 @@ import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
  * @param publication whether the outbox's publication exists, includes its table and publishes
  *     inserts
  * @param statistics PostgreSQL's statistics of the outbox table
- * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code
- *     TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the
- *     waiting rows are the fallback rows: events that stayed in the table because no slot was
- *     usable. In the one-table setup, too, only those rows are counted
+ * @param waiting the rows of the outbox table that wait for the relay. In the one-table setup, only
+ *     the rows that stayed are counted; see {@link #kept}
  * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox
  *     has no row in that view
  * @param gap the possible gap of a one-table setup that nobody has acknowledged; null if there is
@@ -78,26 +76,31 @@ public record OutboxSample(
                 watch.slot() == null ? known.isPolling() : known.slots().contains(watch.slot()));
   }
 
+  /** Whether the outbox is known to keep each event's row until Kafka has acknowledged the event. */
+  public boolean keepsRows() {
+    return !isOneTable() && status != null && status.keepsRows();
+  }
+
   /**
-   * The fallback rows, which stayed in the table because no slot was usable when they were written.
-   * The connector {@code OutboxCdcSource} publishes them by itself once a slot works again. With
-   * another CDC relay, an operator has to run {@code outboxctl recover}, or in the one-table setup
-   * its repair.
-   *
-   * <p>The result is empty if the fallback rows are unknown. It is also empty with polling, which
-   * has no fallback rows.
+   * Estimates the disk space of the pending rows, as their share of the table's size. The result is
+   * 0 if it is unknown.
+   */
+  public long pendingBytes() {
+    RelayStatus.Pending pending = status == null ? null : status.pending();
+    if (pending == null || pending.rows() == null || pending.tableBytes() == null) {
+      return 0;
+    }
+    long all = statistics.value().map(table -> table.rows() + table.deadRows()).orElse(0L);
+    double share = (double) pending.rows() / Math.max(1, Math.max(all, pending.rows()));
+    return Math.round(share * pending.tableBytes());
+  }
+
+  /**
+   * The rows that stayed in the table of a one-table setup, because no slot was usable when they
+   * were written. They wait until an operator repairs the setup. The result is empty for any other
+   * outbox, and if those rows are unknown.
    */
   public Optional<WaitingRows> kept() {
-    return switch (watch.mode()) {
-      // Normally every row without published_at is a fallback row. However, the relay can hold an
-      // event back, for example behind a parked event. If a held event was written in mode
-      // RETAINED, its row has no published_at either. So while events are held, use the count of
-      // fallback rows from outbox_status instead.
-      case TRANSIENT, WAL_MESSAGE ->
-          status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
-      case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);
-      case ONE_TABLE -> waiting.value();
-      case POLLING -> Optional.empty();
-    };
+    return isOneTable() ? waiting.value() : Optional.empty();
   }
 }

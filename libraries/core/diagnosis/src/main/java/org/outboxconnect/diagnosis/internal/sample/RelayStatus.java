@@ -12,13 +12,10 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param table the table's quoted name, with its schema
  * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
  * @param slots the slot of each shard
- * @param messages whether the relay reads logical decoding messages. Only then can writers emit
- *     such messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
- * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
- *     that wait behind a parked event still count. Null if unknown
+ * @param relayDelay like {@code maxEventAge}, but ignoring parked events. Events that wait behind
+ *     a parked event still count. Null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
- * @param fallback events that stayed in the table because no working slot existed
  * @param parked events that the relay has stopped retrying
  * @param errors the errors that the relay has reported while publishing
  * @param quarantined the number of events quarantined since an operator last acknowledged the
@@ -31,21 +28,16 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem that the relay is still checking for, such as {@code
- *     rows_missed}; null if no check is unfinished. A check stays unfinished while the relay has a
- *     backlog of rows to examine. The problem has then been neither found nor ruled out, and no
- *     action is needed
+ * @param pending the outbox's pending rows; null outside PostgreSQL, and on a schema before V37
  */
 public record RelayStatus(
     String home,
     String table,
     String relay,
     List<String> slots,
-    boolean messages,
     @Nullable Duration maxEventAge,
     @Nullable Duration relayDelay,
     @Nullable Duration heartbeatAge,
-    WaitingRows fallback,
     Parked parked,
     Errors errors,
     long quarantined,
@@ -54,7 +46,7 @@ public record RelayStatus(
     @Nullable String problemCode,
     List<String> instances,
     String roleSuffix,
-    @Nullable String unfinishedCheck) {
+    @Nullable Pending pending) {
 
   /** Copies the lists. */
   public RelayStatus {
@@ -80,6 +72,30 @@ public record RelayStatus(
    * @param age the age of the latest error; null if there is none
    */
   public record Errors(long count, String last, @Nullable Duration age) {}
+
+  /**
+   * The rows that the relay has neither deleted nor marked as published.
+   *
+   * @param rows how many, estimated above 10,000; null if unknown
+   * @param tableBytes the size of the whole table, with its indexes and partitions; null if unknown
+   */
+  public record Pending(@Nullable Long rows, @Nullable Long tableBytes) {}
+
+  /**
+   * Whether every event's row stays until Kafka has acknowledged the event, as it does from V37 on.
+   * No fault of a slot or publication can then lose an event.
+   */
+  public boolean keepsRows() {
+    return pending != null;
+  }
+
+  /** Whether a fault of the slot or publication makes the connector deliver from the table. */
+  public boolean readsTable() {
+    return keepsRows()
+        && problem != null
+        && problemCode != null
+        && new OutboxProblem(problemCode, problem).isAboutSlot();
+  }
 
   /** Whether the relay is {@code OutboxCdcSource}. */
   public boolean isCdc() {

@@ -86,6 +86,15 @@ public record ServerSample(
     return outboxes.stream().filter(outbox -> outbox.slots().contains(slot)).toList();
   }
 
+  /**
+   * Whether the loss of a slot is known to lose no event, because each of its outboxes keeps its
+   * rows. That is not known of a slot without a registered outbox.
+   */
+  public boolean keepsRowsOf(String slot) {
+    List<OutboxSample> relayed = outboxesOf(slot);
+    return !relayed.isEmpty() && relayed.stream().allMatch(OutboxSample::keepsRows);
+  }
+
   /** Whether a slot relays the table of a one-table setup. */
   public boolean isOneTableSlot(String slot) {
     return outboxesOf(slot).stream().anyMatch(OutboxSample::isOneTable);

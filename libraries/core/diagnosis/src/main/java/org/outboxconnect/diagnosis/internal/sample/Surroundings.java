@@ -16,8 +16,6 @@ import java.util.Map;
  * @param walDirectory the size of the server's WAL
  * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm
  *     them
- * @param copiesBytes the size of the safety copies in the polled database. A safety copy stores an
- *     event in a table, so that the event survives the loss of the slot
  */
 public record Surroundings(
     Reading<ServerIdentity> identity,
@@ -28,8 +26,7 @@ public record Surroundings(
     Reading<Map<String, SlotStatistics>> statistics,
     Reading<Archiver> archiver,
     Reading<WalDirectory> walDirectory,
-    Reading<Boolean> lacksStandbys,
-    Reading<Long> copiesBytes) {
+    Reading<Boolean> lacksStandbys) {
 
   /** The server's settings; empty settings if they could not be read. */
   public Settings knownSettings() {

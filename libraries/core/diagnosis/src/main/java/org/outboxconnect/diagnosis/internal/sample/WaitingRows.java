@@ -7,10 +7,8 @@ import java.time.Duration;
  *
  * @param count the number of rows. Counting stops at {@link #LIMIT}
  * @param oldest age of the oldest; zero if there are none
- * @param estimated whether the count is an estimate taken from the view {@code outbox_status}; the
- *     limit does not apply to such an estimate
  */
-public record WaitingRows(long count, Duration oldest, boolean estimated) {
+public record WaitingRows(long count, Duration oldest) {
 
   /**
    * The maximum number of rows that the monitor counts. Counting stops at this number, so that the
@@ -20,9 +18,4 @@ public record WaitingRows(long count, Duration oldest, boolean estimated) {
 
   /** No row waits. */
   public static final WaitingRows NONE = new WaitingRows(0, Duration.ZERO);
-
-  /** Creates waiting rows with a count that is not an estimate. */
-  public WaitingRows(long count, Duration oldest) {
-    this(count, oldest, false);
-  }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.diagnosis.internal.status;
 
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -67,12 +69,27 @@ public record Incident(Finding cause, List<Finding> effects) {
   private static Finding causeOf(Finding finding, List<Finding> all, MonitorStatus status) {
     return all.stream()
         .filter(other -> other.kind().explains(finding.kind()) && !other.actions().isEmpty())
+        .filter(other -> !isBypassed(other))
         .filter(other -> other.subject().server().equals(finding.subject().server()))
         .filter(other -> !Collections.disjoint(relays(other, status), relays(finding, status)))
         .filter(other -> mayAffect(other, finding, status))
         .findFirst()
         .map(cause -> causeOf(cause, all, status))
         .orElse(finding);
+  }
+
+  /**
+   * Whether a finding is about a broken slot or publication that the connector does not need,
+   * because it can deliver from the table. Such a finding never explains why delivery has stopped.
+   */
+  private static boolean isBypassed(Finding finding) {
+    SlotStatus slot = finding.slot();
+    if (slot != null) {
+      return finding.kind().isBrokenSlot()
+          && slot.look().sample().keepsRowsOf(slot.assessment().slot());
+    }
+    RelayStatus status = finding.outbox() == null ? null : finding.outbox().sample().status();
+    return finding.kind() == FindingKind.NEEDS_REPAIR && status != null && status.readsTable();
   }
 
   /**

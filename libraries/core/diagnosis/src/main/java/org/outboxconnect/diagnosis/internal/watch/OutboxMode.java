@@ -2,12 +2,10 @@ package org.outboxconnect.diagnosis.internal.watch;
 
 /** How events leave an outbox, which determines how waiting events are detected. */
 public enum OutboxMode {
-  /** Rows are inserted and deleted in one transaction, so the table is always empty. */
+  /** A slot relays the rows, which are deleted once Kafka has them. */
   TRANSIENT,
   /** Rows stay in the table, and a slot relays them. */
   RETAINED,
-  /** Events are logical decoding messages; there are no rows. */
-  WAL_MESSAGE,
   /** Rows stay in the table, and a polling relay marks them as published. There is no slot. */
   POLLING,
   /**

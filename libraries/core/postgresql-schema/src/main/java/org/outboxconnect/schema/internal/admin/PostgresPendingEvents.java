@@ -124,7 +124,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static Pending eventOf(ResultSet row) throws SQLException {
     return new Pending(
         row.getString(1),
-        State.valueOf(row.getString(3).toUpperCase(Locale.ROOT)),
+        state(row.getString(3)),
         row.getString(4),
         String.valueOf(row.getLong(5)),
         row.getString(6),
@@ -180,5 +180,10 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
       characters = 0;
       return total;
     }
+  }
+
+  /** Converts a state. A schema before V37 can also report spilled events, which wait for the relay. */
+  private static State state(String name) {
+    return name.equals("spilled") ? State.QUEUED : State.valueOf(name.toUpperCase(Locale.ROOT));
   }
 }

@@ -50,6 +50,7 @@ public record PostgresStatus(PostgresClient database, String table) {
         extract(epoch FROM max_event_age) AS max_event_seconds, extract(epoch FROM relay_delay) AS delay_seconds,
         extract(epoch FROM heartbeat_age) AS heartbeat_seconds,
         (to_jsonb(status) ->> 'pending_rows')::bigint AS pending_count, (to_jsonb(status) ->> 'table_bytes')::bigint AS table_size,
+        jsonb_exists(to_jsonb(status), 'pending_rows') AS keeps_rows,
         extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
         EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prrelid = c.oid)
           OR EXISTS (SELECT FROM pg_catalog.pg_publication WHERE puballtables AND pubname = publication_name) AS published,
@@ -220,7 +221,7 @@ public record PostgresStatus(PostgresClient database, String table) {
       throws SQLException {
     List<Finding> findings = new ArrayList<>();
     if (problem != null) {
-      boolean readsTable = problem.isAboutSlot() && row.getObject("pending_count") != null;
+      boolean readsTable = problem.isAboutSlot() && row.getBoolean("keeps_rows");
       findings.add(
           new Finding(
               !readsTable,
@@ -247,8 +248,10 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   private static String consequence(OutboxProblem problem) {
-    return problem.code().equals("rows_unsettled")
-        ? "Delivered rows are never cleaned up"
-        : "Some or all events are not delivered";
+    return switch (problem.code()) {
+      case "rows_unsettled" -> "Delivered rows stay pending, and delivery can stop";
+      case "relay_unknown" -> "No row is deleted or marked, so the outbox grows";
+      default -> "Some or all events are not delivered";
+    };
   }
 }

@@ -24,11 +24,9 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
-/**
- * Rows that stay in an outbox because its slot isn't there, as {@code outbox_write} leaves them.
- */
+/** The pending rows of an outbox whose connector has not delivered them. */
 @Tag("extended")
-class KeptRowsIT {
+class PendingRowsIT {
 
   private static final String KEEP =
       "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload)"
@@ -36,40 +34,25 @@ class KeptRowsIT {
           + " FROM generate_series(1, %d)";
 
   @ParameterizedTest
-  @CsvSource({"TRANSIENT, outbox_write", "WAL_MESSAGE, outbox_emit"})
-  void should_know_count_and_age_of_kept_rows_while_the_slot_is_missing(
+  @CsvSource({"TRANSIENT, outbox_write", "CDC, outbox_emit"})
+  void should_know_count_and_age_of_pending_rows_while_the_slot_is_missing(
       OutboxMode mode, String function) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().start(work)) {
       install(server);
-      write(server, function, 20);
-      assertThat(look(server, mode).kept()).contains(WaitingRows.NONE);
+      assertThat(look(server, mode).waiting().value()).contains(WaitingRows.NONE);
 
       Sql.run(server, "SELECT pg_drop_replication_slot('outbox')");
       write(server, function, 7);
       Sql.run(server, "UPDATE outbox SET created_at = now() - interval '1 hour'");
-      OutboxSample kept = look(server, mode);
-      assertThat(kept.kept().orElseThrow().count()).isEqualTo(7);
-      assertThat(Unpublished.oldest(kept, null).orElseThrow())
+
+      OutboxSample outbox = look(server, mode);
+      assertThat(outbox.waiting().value().orElseThrow().count()).isEqualTo(7);
+      assertThat(outbox.status().pending().rows()).isEqualTo(7);
+      assertThat(outbox.pendingBytes()).isPositive();
+      assertThat(outbox.kept()).isEmpty();
+      assertThat(Unpublished.oldest(outbox, null).orElseThrow())
           .isBetween(Duration.ofMinutes(60), Duration.ofMinutes(61));
-      assertThat(Unpublished.behindSlot(kept, null)).isEmpty();
-    }
-  }
-
-  @Test
-  void should_mark_the_count_as_an_estimate_when_the_backlog_is_large() throws Exception {
-    try (WorkFolder work = WorkFolder.create();
-        PostgresServer server = PostgresServer.builder().start(work)) {
-      install(server);
-      assertThat(look(server, OutboxMode.CDC).kept()).contains(WaitingRows.NONE);
-
-      Sql.run(
-          server,
-          "SELECT outbox_set_relay('cdc', true)",
-          "SELECT pg_drop_replication_slot('outbox')",
-          "SELECT outbox_write('order', 'o-1', 'OrderPlaced', '{}') FROM generate_series(1, 10100)");
-
-      assertThat(look(server, OutboxMode.CDC).kept().orElseThrow().estimated()).isTrue();
     }
   }
 
@@ -97,7 +80,7 @@ class KeptRowsIT {
         PostgresServer server = PostgresServer.builder().start(work)) {
       install(server);
       Sql.run(server, KEEP.formatted(12_000));
-      assertThat(look(server, OutboxMode.TRANSIENT).kept().orElseThrow().count())
+      assertThat(look(server, OutboxMode.TRANSIENT).waiting().value().orElseThrow().count())
           .isEqualTo(WaitingRows.LIMIT);
 
       try (Connection locking = server.connect()) {
@@ -105,7 +88,6 @@ class KeptRowsIT {
         Sql.run(locking, "LOCK TABLE outbox IN ACCESS EXCLUSIVE MODE");
         OutboxSample locked = look(server, OutboxMode.TRANSIENT);
         assertThat(locked.waiting().whyUnknown()).contains(Reason.TIMED_OUT);
-        assertThat(locked.kept()).isEmpty();
       }
     }
   }
