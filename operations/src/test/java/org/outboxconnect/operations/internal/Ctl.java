@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
@@ -95,7 +96,29 @@ public record Ctl(Map<String, Supplier<String>> variables, String input, boolean
 
   /** Runs a command in this JVM. */
   public Result run(String... arguments) {
-    StringWriter out = new StringWriter();
+    return run(new StringWriter(), arguments);
+  }
+
+  /** Aborts a command just before a step of its plan, without running any of its error handling. */
+  public void abortBeforeStep(int step, String... arguments) {
+    StringWriter out =
+        new StringWriter() {
+          @Override
+          public void write(String text, int offset, int length) {
+            if (text.startsWith("Step " + step + " of")) {
+              throw new Aborted();
+            }
+            super.write(text, offset, length);
+          }
+        };
+    assertThatExceptionOfType(Aborted.class).isThrownBy(() -> run(out, arguments).exits(0));
+  }
+
+  private static final class Aborted extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  private Result run(StringWriter out, String... arguments) {
     StringWriter err = new StringWriter();
     Terminal terminal =
         new Terminal(

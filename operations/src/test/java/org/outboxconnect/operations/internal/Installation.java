@@ -11,6 +11,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -216,15 +218,24 @@ public final class Installation implements AfterEachCallback {
 
   /** A preset, such as outbox-cdc.json, for this database and with short timers. */
   public ConnectorFile connector(String preset) {
+    return connector(ROOT.resolve("connector-configs").resolve(preset));
+  }
+
+  /** The same for the preset of 0.8.0 that has Debezium's own class. */
+  public ConnectorFile releasedDebezium() {
+    return connector(ROOT.resolve("operations/src/test/resources/released-outbox-debezium.json"));
+  }
+
+  private ConnectorFile connector(Path preset) {
     ConnectorFile file =
-        ConnectorFile.read(ROOT.resolve("connector-configs").resolve(preset))
+        ConnectorFile.read(preset)
             .secretsFolder(connect().secretsFolder())
             .named(name)
             .with("database.hostname", postgres().host())
             .with("database.port", String.valueOf(postgres().port()))
             .with("database.dbname", name)
             .with("database.user", RELAY_USER);
-    return preset.contains("polling")
+    return preset.getFileName().toString().contains("polling")
         ? file
         : file.with("slot.name", slot)
             .with("publication.name", slot)
@@ -243,6 +254,30 @@ public final class Installation implements AfterEachCallback {
     run(
         "SELECT outbox_append('%s', (n %% %d)::text, 'OrderPlaced', jsonb_build_object('n', n)) FROM generate_series(%d, %d) AS n"
             .formatted(name, aggregates, from, to));
+  }
+
+  /** Writes transient events of one aggregate, with the payloads from to to, one by one. */
+  public void write(int from, int to) throws SQLException {
+    run(
+        IntStream.rangeClosed(from, to)
+            .mapToObj(n -> "SELECT outbox_write('%s', 'a', 'Placed', '%d')".formatted(name, n))
+            .toArray(String[]::new));
+  }
+
+  /** Waits for this many distinct payloads, and returns all in the order of their first arrival. */
+  public List<String> delivered(int count) {
+    Supplier<List<String>> values =
+        () -> records(topic(), count).stream().map(ConsumerRecord::value).distinct().toList();
+    Wait.require(count + " events", DEADLINE, () -> values.get().size() >= count);
+    return values.get();
+  }
+
+  /** Stops the connector, and waits until it has released its slot. */
+  public void stopConnector() {
+    rest().stop(name);
+    Wait.require("the stop", DEADLINE, () -> rest().status(name).tasks().isEmpty());
+    await(
+        "SELECT count(*) = 0 FROM pg_replication_slots WHERE database = current_database() AND active");
   }
 
   /** Runs statements as superuser, each in its own transaction. */

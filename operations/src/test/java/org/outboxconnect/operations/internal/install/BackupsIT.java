@@ -77,9 +77,9 @@ class BackupsIT {
 
     shop.dumpAs(shop.name()).exits(0);
     assertThat(shop.ctl().run("doctor").text()).doesNotContain("grants-unrelated", "pg_dump");
-    shop.run("GRANT DELETE ON %s.outbox_copies TO %s".formatted(schema, shop.name()));
+    shop.run("GRANT DELETE ON %s.outbox_held TO %s".formatted(schema, shop.name()));
     assertThat(shop.ctl().run("doctor").exits(1).out())
-        .contains("REVOKE ALL ON TABLE %s.outbox_copies FROM".formatted(schema));
+        .contains("REVOKE ALL ON TABLE %s.outbox_held FROM".formatted(schema));
   }
 
   @ParameterizedTest

@@ -49,8 +49,20 @@ class InstallDatabaseIT {
   @RegisterExtension final Installation shop = new Installation();
 
   static void installReleased(Installation shop) throws SQLException {
-    apply(shop, SchemaScripts.OUTBOX.scripts().subList(0, 4));
-    apply(shop, SchemaScripts.ADMIN.scripts());
+    installReleased(shop, 4);
+  }
+
+  static void installReleased(Installation shop, int version) throws SQLException {
+    apply(shop, SchemaScripts.OUTBOX.scripts().subList(0, version));
+    administerReleased(shop, "outbox");
+  }
+
+  static void administerReleased(Installation shop, String table) throws SQLException {
+    try (Connection connection = shop.dataSource().getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("SET outbox.table_name = " + Sql.literal(table));
+      SchemaScripts.ADMIN.apply(connection);
+    }
   }
 
   static void apply(Installation shop, List<SchemaScripts.Script> scripts) throws SQLException {
@@ -137,18 +149,15 @@ class InstallDatabaseIT {
   }
 
   @Test
-  void should_not_replace_a_lost_slot_of_a_released_database() throws SQLException {
+  void should_replace_a_lost_slot_of_a_released_database_and_report_the_gap() throws SQLException {
     installReleased(shop);
     shop.run("SELECT pg_drop_replication_slot('outbox')");
 
     for (int run = 0; run < 2; run++) {
-      assertThat(ctl("install").exits(1).err()).contains("outboxctl recover");
+      assertThat(ctl("install").exits(0).err()).contains("may have lost");
     }
 
-    assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE database = current_database()"))
-        .isEmpty();
-    assertThat(ctl("recover", "--no-connector").exits(0).err()).contains("may have lost");
-    ctl("install").exits(0);
+    assertThat(shop.texts(HEALTHY)).containsExactly("t");
   }
 
   @Test
@@ -241,7 +250,7 @@ class InstallDatabaseIT {
 
     ctl("install").exits(0);
 
-    assertThat(shop.texts("SELECT fallback_rows, problem FROM outbox_status"))
+    assertThat(shop.texts("SELECT pending_rows, problem FROM outbox_status"))
         .singleElement()
         .asString()
         .startsWith("1");

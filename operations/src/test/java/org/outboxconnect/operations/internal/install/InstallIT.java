@@ -67,10 +67,6 @@ class InstallIT {
         .contains("--set 'transforms.outbox.route.topic.replacement=shop.${routedByValue}'");
     assertThat(shop.rest().config(shop.name())).isEqualTo(config);
 
-    // The test event counts as undelivered until the slot has confirmed it.
-    shop.await(
-        "SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots WHERE database = current_database()"
-            .formatted(shop.texts("SELECT pg_current_wal_flush_lsn()").get(0)));
     shop.rest().stop(shop.name());
     shop.await(
         "SELECT NOT bool_or(active) FROM pg_replication_slots WHERE database = current_database()");
@@ -192,7 +188,7 @@ class InstallIT {
         "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s' IN ROLE outbox_relay"
             .formatted(shop.name(), Installation.PASSWORD));
     shop.start(
-        shop.connector("outbox-debezium.json")
+        shop.releasedDebezium()
             .with("database.user", shop.name())
             .without("table.exclude.list")
             .with("table.include.list", ".*\\.outbox")
@@ -307,11 +303,12 @@ class InstallIT {
   }
 
   private void assertSaysWhatItHasApplied(String state) throws Exception {
-    InstallDatabaseIT.installReleased(shop);
-    shop.createRelayUser();
-    shop.start(
-        shop.connector("outbox-debezium.json")
-            .with("heartbeat.action.query", "SELECT pg_logical_emit_message(true, 'beat', '')"));
+    shop.installSchema();
+    shop.start(shop.connector("outbox-cdc.json"));
+    shop.write(1, 1);
+    shop.delivered(1);
+    shop.await(
+        "SELECT total_txns > 0 FROM pg_stat_replication_slots WHERE slot_name = 'outbox'");
     if (state.equals("STOPPED")) {
       shop.rest().stop(shop.name());
     } else {
@@ -322,7 +319,6 @@ class InstallIT {
 
     Ctl.Result result = shop.ctl().run("install", "--yes", "--output=json").exits(1);
 
-    assertThat(shop.texts("SELECT to_regclass('outbox_status')")).doesNotContainNull();
     JsonNode json = result.json();
     assertThat(json.path("applied").asBoolean()).isTrue();
     List<JsonNode> plan = json.path("plan").valueStream().toList();

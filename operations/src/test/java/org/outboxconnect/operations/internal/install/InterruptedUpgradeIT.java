@@ -74,14 +74,13 @@ class InterruptedUpgradeIT {
   }
 
   @Test
-  void should_not_replace_a_lost_slot_when_repeated() throws Exception {
+  void should_report_the_gap_of_a_lost_slot_when_repeated() throws Exception {
     shop.run("SELECT pg_drop_replication_slot('outbox')");
 
     interrupt(() -> install().code());
 
-    assertThat(install().exits(1).err()).contains("outboxctl recover");
-    assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE database = current_database()"))
-        .isEmpty();
+    assertThat(install().exits(0).err()).contains("may have lost");
+    assertThat(shop.texts("SELECT outbox_relay_obstacle() IS NULL")).containsExactly("t");
   }
 
   /** Ends the session of the upgrade while it waits for the reader's lock. */

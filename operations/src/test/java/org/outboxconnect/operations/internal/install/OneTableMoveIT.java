@@ -352,7 +352,7 @@ class OneTableMoveIT {
         "SELECT outbox_connect.outbox_append('order', '1', 'Placed', '%d')"
             .formatted(++orders.written));
     assertThat(orders.run("uninstall", "--to-one-table").exits(1).err())
-        .contains("1 undelivered event(s) were written to outbox_connect.outbox");
+        .contains("1 undelivered event(s) are in outbox_connect.outbox");
     shop.rest().resume(orders.name);
     shop.rest().awaitRunning(orders.name);
     orders.delivers();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.operations.internal.UserDatabase.command;
 
 import java.nio.file.Files;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +157,7 @@ class ResetsAndMovesIT {
   }
 
   private ConnectorFile plainDebezium() {
-    ConnectorFile file = shop.connector("outbox-debezium.json").named(shop.name() + "_other");
+    ConnectorFile file = shop.releasedDebezium().named(shop.name() + "_other");
     for (String key : file.keys()) {
       if (key.matches("(transforms|predicates|table|message|heartbeat).*")) {
         file = file.without(key);
@@ -169,21 +168,6 @@ class ResetsAndMovesIT {
         .with("topic.prefix", shop.name() + "_other")
         .with("database.user", shop.postgres().user())
         .with("database.password", shop.postgres().password());
-  }
-
-  @Test
-  void should_find_our_own_schema_with_the_preset_for_debeziums_class() throws Exception {
-    SchemaMigrator.migrate(shop.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");
-    try (Connection connection = shop.dataSource().getConnection()) {
-      SchemaScripts.ADMIN.apply(connection);
-    }
-    shop.createRelayUser();
-
-    shop.start(shop.connector("outbox-debezium.json"));
-    write("outbox_connect", 1);
-
-    shop.records(shop.topic(), 1);
-    shop.await("SELECT count(*) > 0 FROM outbox_connect.outbox_heartbeat");
   }
 
   /** It runs the commands of the manual. Blue's WAL is ahead, as that of a used server is. */
@@ -231,7 +215,8 @@ class ResetsAndMovesIT {
       blue.await(
           "SELECT NOT active FROM pg_replication_slots WHERE slot_name = current_database()");
       blue.run(write.formatted(2));
-      blue.shell(addresses + steps.get(1));
+      assertThat(steps.get(1)).isEqualTo("outboxctl drop-slot --url \"$BLUE\"\n");
+      blue.ctl().answering("y").run("drop-slot").exits(0);
       blue.run(write.formatted(3));
       blue.shell(addresses + steps.get(2));
       green.run(write.formatted(4));
@@ -254,7 +239,7 @@ class ResetsAndMovesIT {
           .containsExactly("1", "2", "3", "4", "5", "6");
       assertThat(
               green.texts(
-                  "SELECT wal_end > pg_current_wal_lsn() FROM outbox_connect.outbox_retirements"))
+                  "SELECT dropped_lsn > pg_current_wal_lsn() FROM outbox_connect.outbox_slots"))
           .as("the stored offset was beyond green's WAL")
           .containsExactly("t");
       assertThat(

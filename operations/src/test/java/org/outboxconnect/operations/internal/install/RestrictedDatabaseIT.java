@@ -42,7 +42,7 @@ class RestrictedDatabaseIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "--explicit-topics=a,b.*", "--preset=wal-message", "--relay=polling"})
+  @ValueSource(strings = {"", "--explicit-topics=a,b.*", "--relay=polling"})
   void should_start_the_connector_without_ddl(String options) throws Exception {
     allowDdlOnlyToMigrations();
 
@@ -120,7 +120,7 @@ class RestrictedDatabaseIT {
   @Test
   void should_name_the_grant_of_a_revoked_system_view() throws Exception {
     shop.run("REVOKE SELECT ON pg_stat_activity FROM PUBLIC");
-    install(shop.ctl(), "--copy-after=0s").exits(0);
+    install(shop.ctl(), "").exits(0);
     write(1);
     shop.records(shop.topic(), 1);
 

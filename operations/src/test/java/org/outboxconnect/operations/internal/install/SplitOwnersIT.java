@@ -27,7 +27,7 @@ class SplitOwnersIT {
         FOR object IN
           SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc WHERE pronamespace = 'public'::regnamespace
           UNION ALL SELECT 'TABLE ' || oid::regclass FROM pg_class
-          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_reads', 'outbox_copies')
+          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_baselines', 'outbox_unsettled')
         LOOP
           EXECUTE format('ALTER %s OWNER TO outbox_owner', object);
         END LOOP;

@@ -26,14 +26,12 @@ class StandbyDumpIT {
     try (PostgresServer primary = UserDatabase.startServer(folder)) {
       primary.set("autovacuum", "off");
       UserDatabase shop = UserDatabase.create(primary, "shop").withOrders();
-      shop.ctl().run("install", "--yes", "--schema=public", "--copy-after", "0s").exits(0);
+      shop.ctl().run("install", "--yes", "--schema=public").exits(0);
       shop.run(
           "INSERT INTO orders (note) SELECT md5(n::text) FROM generate_series(1, 50000) AS n",
-          "SELECT outbox_cdc_register('outbox', 'outbox', false)",
-          "SELECT outbox_beat('outbox', now()) FROM set_config('outbox.healthy_age', '25 s', true)",
           "SELECT count(outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 1700)))) FROM generate_series(1, 20000)");
-      assertThat(shop.texts("SELECT count(*) FROM outbox_copies")).containsExactly("20000");
-      shop.run("DELETE FROM outbox_copies"); // as the connector does when it has caught up
+      assertThat(shop.texts("SELECT count(*) FROM outbox")).containsExactly("20000");
+      shop.run("DELETE FROM outbox"); // as the connector does when it has caught up
 
       try (PostgresServer standby = primary.startStandby()) {
         standby.set("hot_standby_feedback", "on");
@@ -44,11 +42,11 @@ class StandbyDumpIT {
         String advice = shop.ctl().run("doctor").text();
         assertThat(
                 errorsOfDumpDuring(
-                    command(advice, "VACUUM (TRUNCATE) public.outbox_c"), shop, standby))
+                    command(advice, "VACUUM (TRUNCATE) public.outbox"), shop, standby))
             .as("the fault is real")
             .isNotEmpty();
-        assertThat(shop.texts("SELECT pg_relation_size('outbox_copies')")).containsExactly("0");
-        assertThat(shop.ctl().run("doctor").text()).doesNotContain("outbox_copies takes");
+        assertThat(shop.texts("SELECT pg_relation_size('outbox')")).containsExactly("0");
+        assertThat(shop.ctl().run("doctor").text()).doesNotContain("public.outbox takes");
       }
     }
   }
@@ -60,7 +58,7 @@ class StandbyDumpIT {
     awaitReplay(shop, copy);
     Process dump = new ProcessBuilder("pg_dump", "--no-unlogged-table-data", copy.url()).start();
     copy.await(
-        "SELECT true FROM pg_locks WHERE relation = 'outbox_copies'::regclass AND mode = 'AccessShareLock'");
+        "SELECT true FROM pg_locks WHERE relation = 'outbox'::regclass AND mode = 'AccessShareLock'");
     shop.run(vacuum);
     awaitReplay(shop, copy);
     dump.getInputStream().transferTo(OutputStream.nullOutputStream());

@@ -18,7 +18,7 @@ import org.outboxconnect.testing.RequiredTool;
 class OldMinorIT {
 
   @Test
-  void should_warn_for_cdc_and_still_repair_an_undecodable_slot() throws Exception {
+  void should_warn_for_cdc_and_keep_the_events_of_an_undecodable_slot() throws Exception {
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().installed("17.6").start(folder);
         Connection connection = server.connect();
@@ -42,12 +42,9 @@ class OldMinorIT {
       sql.execute("CREATE TABLE other AS SELECT 1 AS n");
       sql.execute("CREATE PUBLICATION billing FOR TABLE outbox WITH (publish = 'insert')");
 
-      assertThat(ctl.run("status").exits(1).out()).contains("slot_unproven");
       assertThat(ctl.run("doctor").exits(1).out()).contains("`outboxctl recover`");
-      assertThat(ctl.run("recover", "--yes").exits(1).err())
-          .contains("`outboxctl recover --no-connector`");
-      assertThat(ctl.run("recover", "--yes", "--no-connector").exits(0).err())
-          .contains("was undecodable: advanced");
+
+      assertThat(ctl.run("recover", "--yes").exits(0).text()).doesNotContain("may have lost");
 
       // A crash would have closed this connection too.
       try (ResultSet row = sql.executeQuery("SELECT count(*) FROM outbox")) {

@@ -10,32 +10,23 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
-import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.stack.process.Wait;
 
 @Tag("extended")
 class RecoverIT {
-
-  private static final String RELEASED =
-      "SELECT NOT bool_or(active) FROM pg_replication_slots WHERE database = current_database()";
 
   @RegisterExtension final Installation shop = new Installation();
 
@@ -44,35 +35,48 @@ class RecoverIT {
     shop.installSchema();
   }
 
-  @Test
-  void should_keep_a_slot_with_events_and_report_a_dropped_one() throws Exception {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER PUBLICATION outbox SET (publish = 'update')",
+        "ALTER PUBLICATION outbox DROP TABLE outbox",
+        "ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers), outbox_heartbeat",
+        "DROP PUBLICATION outbox"
+      })
+  void should_repair_a_publication_and_lose_nothing(String fault) throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
     assertThat(recover().exits(0).out()).contains("Nothing to do");
+    shop.stopConnector();
+    shop.write(1, 2);
+    shop.run(fault);
+    shop.write(3, 3);
+    assertThat(shop.texts("SELECT problem_code FROM outbox_status").get(0))
+        .startsWith("publication_");
 
-    stop();
-    write(1, 2);
-    shop.run("ALTER PUBLICATION outbox SET (publish = 'update')");
-    write(3, 3);
     recover("--dry-run").exits(1);
-    recover().exits(0);
-    assertThat(delivered(3)).containsExactlyInAnyOrder("1", "2", "3");
+    assertThat(recover().exits(0).text()).doesNotContain("may have lost");
 
-    shop.await("SELECT fallback_rows = 0 FROM outbox_status");
-    stop();
-    shop.run("SELECT outbox_clear_gap()", "SELECT pg_drop_replication_slot('outbox')");
-    write(4, 4);
-    shop.run("SELECT outbox_append('%s', 'a', 'Placed', '5')".formatted(shop.name()));
-    JsonNode result = recover("--output=json").exits(0).json().at("/outboxes/0");
+    shop.write(4, 4);
+    assertThat(shop.delivered(4)).containsExactly("1", "2", "3", "4");
     shop.await(
-        "SELECT max(acknowledged) > min(possible_gap_at) FROM outbox_heartbeat, outbox_registry");
-    String period = "(between %s and 20".formatted(result.path("delivered_until").asText());
-    assertThat(recover().exits(0).err()).contains(period);
-    assertThat(shop.ctl().run("status").exits(1).out()).contains(period);
+        "SELECT pending_rows = 0 AND problem IS NULL AND possible_gap IS NULL FROM outbox_status");
+  }
 
-    assertThat(result.path("possible_gap").asText()).contains("slot \"outbox\"");
-    assertThat(Instant.parse(result.path("delivered_until").asText())).isBefore(Instant.now());
-    assertThat(delivered(5)).endsWith("4", "5");
+  @Test
+  void should_leave_a_missing_slot_to_the_connector_and_resume_it() throws Exception {
+    shop.start(shop.connector("outbox-cdc.json"));
+    shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
+    shop.stopConnector();
+    shop.write(1, 1);
+    shop.run("SELECT pg_drop_replication_slot('outbox')");
+
+    Ctl.Result alone = shop.ctl().withoutConnect().run("recover", "--yes").exits(0);
+    assertThat(alone.text()).contains("Nothing to do", "a running connector replaces the slot");
+    assertThat(recover().exits(0).out()).contains("Resume").doesNotContain("Create");
+
+    assertThat(shop.delivered(1)).containsExactly("1");
+    shop.await("SELECT problem IS NULL AND possible_gap IS NULL FROM outbox_status");
   }
 
   @Test
@@ -80,7 +84,8 @@ class RecoverIT {
     String waiting =
         "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid')";
     shop.run(
-        "SELECT outbox_cdc_register('outbox', 'outbox', true)",
+        "SELECT outbox_cdc_register('outbox', 'outbox')",
+        "SELECT outbox_give_up_slots('outbox')",
         "SELECT pg_drop_replication_slot('outbox')");
     try (Connection open = shop.dataSource().getConnection();
         Statement statement = open.createStatement()) {
@@ -100,96 +105,29 @@ class RecoverIT {
   }
 
   @Test
-  void should_report_the_restored_copies_and_mark_their_number_as_an_estimate() throws Exception {
-    String beat =
-        "SELECT outbox_beat('outbox', now()) FROM set_config('outbox.healthy_age', '25 s', true)";
-    shop.run(
-        "SELECT outbox_cdc_register('outbox', 'outbox', true)",
-        "SELECT outbox_set_copy_after('0s')",
-        beat);
-    shop.run(
-        "SELECT count(outbox_write('order', 'a', 'Placed', '1')) FROM generate_series(1, 10500)",
-        "SELECT pg_drop_replication_slot('outbox')");
-    Ctl ctl = shop.ctl().withoutConnect();
-
-    JsonNode recovered = ctl.run("recover", "--yes", "--output=json").exits(0).json();
-
-    assertThat(recovered.path("restored_copies").asLong()).isEqualTo(10_500);
-    assertThat(ctl.run("status").out())
-        .containsPattern("UNFINISHED.CHECK\\s+public.outbox +fallback +rows_missed");
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "true | DROP PUBLICATION outbox",
-        "false | ALTER PUBLICATION outbox DROP TABLE outbox; ALTER PUBLICATION outbox ADD TABLE outbox",
-        "true | UPDATE outbox_slots SET relay_cluster = 'the previous primary'"
-      })
-  void should_report_the_gap_that_the_monitor_will_show(boolean hasPeriod, String fault)
-      throws Exception {
+  void should_report_the_gap_that_the_monitor_shows() throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
-    stop();
-    shop.run(fault);
-    write(1, 1);
+    shop.stopConnector();
+    shop.run("UPDATE outbox_slots SET relay_cluster = 'the previous primary'");
+    shop.rest().resume(shop.name());
+    shop.await("SELECT possible_gap IS NOT NULL FROM outbox_status");
+    shop.rest().awaitRunning(shop.name());
 
     Ctl.Result result = recover("--output=json").exits(0);
 
-    delivered(1);
-    String shown = shop.texts("SELECT possible_gap FROM outbox_status").get(0);
-    JsonNode reported = result.json().at("/outboxes/0");
-    assertThat(shown).isNotNull();
-    assertThat(result.err()).contains("may have lost").doesNotContain("No loss");
-    // After a promotion, the period ends when the connector registers again.
-    assertThat(shown)
-        .startsWith(reported.path("possible_gap").asText().replaceFirst("Z and .*", ""));
-    assertThat(shown.contains("between " + reported.path("delivered_until").asText()))
-        .isEqualTo(hasPeriod);
-    assertThat(reported.hasNonNull("delivered_until")).isEqualTo(hasPeriod);
+    assertThat(result.err()).contains("may have lost", "outbox_clear_gap");
+    assertThat(shop.texts("SELECT possible_gap FROM outbox_status"))
+        .containsExactly(result.json().at("/outboxes/0/possible_gap").asText());
     shop.run("SELECT outbox_clear_gap()");
     assertThat(recover().exits(0).text()).contains("Nothing to do").doesNotContain("lost");
   }
 
   @Test
-  @Tag("soak")
-  void should_report_the_gap_while_the_table_is_outside_the_publication() throws Exception {
-    should_report_the_gap_that_the_monitor_will_show(
-        false, "ALTER PUBLICATION outbox DROP TABLE outbox");
-  }
+  void should_refuse_a_connector_of_debeziums_class() {
+    shop.start(shop.releasedDebezium());
 
-  @Test
-  void should_reset_Debezium_when_its_slot_was_recreated_or_its_offset_is_beyond_the_WAL()
-      throws Exception {
-    shop.start(shop.connector("outbox-debezium.json"));
-    write(1, 1);
-    Wait.require(
-        "an offset",
-        Installation.DEADLINE,
-        () -> !shop.rest().offsets(shop.name()).findValues("lsn").isEmpty());
-    assertThat(recover().exits(0).out()).contains("Nothing to do");
-    stop();
-    shop.run("SELECT pg_drop_replication_slot('outbox')");
-    write(2, 2);
-    shop.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-    write(3, 3);
-    shop.rest().resume(shop.name());
-    Wait.require(
-        "the task to fail", Installation.DEADLINE, () -> shop.rest().status(shop.name()).failed());
-
-    assertThat(recover("--delete-resent").exits(0).err()).contains("may have lost");
-
-    assertThat(delivered(3)).containsExactlyInAnyOrder("1", "2", "3");
-    assertThat(shop.texts("SELECT id FROM outbox")).isEmpty();
-    stop();
-    String offset =
-        "{\"offsets\": [{\"partition\": {\"server\": \"outbox\"}, \"offset\": {\"lsn\": 999999999999}}]}";
-    new ConnectClient(Installation.connect().worker(0).restUrl())
-        .call("PATCH", ConnectorModel.path(shop.name()) + "/offsets", Json.MAPPER.readTree(offset));
-    write(4, 4);
-    assertThat(recover().exits(0).out()).contains("beyond the end of the WAL");
-    assertThat(delivered(4)).endsWith("4");
+    assertThat(recover().exits(1).err()).contains("Debezium's own class", "outboxctl install");
   }
 
   /** The setting is a reference, because the shared worker would not accept it at creation. */
@@ -200,12 +138,12 @@ class RecoverIT {
     shop.start(
         shop.connector("outbox-cdc.json")
             .with("exactly.once.support", "${dir:%s:exactly-once}".formatted(mode.getParent())));
-    write(1, 1);
+    shop.write(1, 1);
     Wait.require(
         "an offset",
         Installation.DEADLINE,
         () -> !shop.rest().offsets(shop.name()).findValues("lsn").isEmpty());
-    stop();
+    shop.stopConnector();
     JsonNode offsets = shop.rest().offsets(shop.name());
     ((ObjectNode) offsets.at("/offsets/0/offset"))
         .put("ts_usec", 1)
@@ -214,70 +152,34 @@ class RecoverIT {
     new ConnectClient(Installation.connect().worker(0).restUrl())
         .call("PATCH", ConnectorModel.path(shop.name()) + "/offsets", offsets);
     Files.writeString(mode, "required");
-    write(2, 2);
+    shop.write(2, 2);
     shop.rest().resume(shop.name());
     Wait.require(
         "the task to fail", Installation.DEADLINE, () -> shop.rest().status(shop.name()).failed());
 
     assertThat(recover().exits(0).out()).contains("another WAL history", "delete its offsets");
 
-    Wait.require("event 2", Installation.DEADLINE, () -> delivered(2).contains("2"));
+    Wait.require("event 2", Installation.DEADLINE, () -> shop.delivered(2).contains("2"));
   }
 
   @Test
-  void should_need_a_confirmed_connector_and_notice_an_operator_that_restarts_it()
-      throws Exception {
-    shop.start(shop.connector("outbox-debezium.json").with("database.hostname", "localhost"));
-    stop();
-    shop.run("SELECT pg_drop_replication_slot('outbox')");
-    assertThat(recover().exits(1).err()).contains("do not show whether", "--connector");
-    assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE database = current_database()"))
-        .isEmpty();
+  void should_resume_only_a_confirmed_connector() {
+    shop.start(shop.connector("outbox-cdc.json").with("database.hostname", "localhost"));
+    shop.stopConnector();
 
-    CompletableFuture<Ctl.Result> running;
-    try (Connection open = shop.dataSource().getConnection();
-        Statement statement = open.createStatement()) {
-      statement.execute("BEGIN; SELECT txid_current()"); // holds up the creation of the slot
-      running = CompletableFuture.supplyAsync(() -> recover("--connector", shop.name()));
-      shop.await(
-          "SELECT confirmed_flush_lsn IS NULL FROM pg_replication_slots WHERE database = current_database()");
-      shop.rest().resume(shop.name());
-      Wait.require(
-          "the restart",
-          Installation.DEADLINE,
-          () ->
-              shop.rest()
-                  .get("/connectors/" + shop.name() + "/status")
-                  .at("/connector/state")
-                  .asText()
-                  .equals("RUNNING"));
-    }
+    assertThat(recover().exits(0).err()).contains("do not show whether", "--connector");
+    assertThat(shop.rest().status(shop.name()).state()).isEqualTo("STOPPED");
 
-    assertThat(running.get().exits(1).err())
-        .contains("does not stay stopped", "spec.state: stopped");
-    shop.await("SELECT active FROM pg_replication_slots WHERE database = current_database()");
     recover("--connector", shop.name()).exits(0);
-  }
-
-  @Test
-  void should_announce_how_many_retained_rows_it_resends_and_the_risk() throws Exception {
-    shop.run("SELECT outbox_set_relay('cdc')");
-    shop.append(1, 290, 3);
-    shop.run("SELECT pg_drop_replication_slot('outbox')");
-
-    Ctl.Result plan = recover("--dry-run").exits(1);
-
-    assertThat(plan.out()).contains("up to 290");
-    assertThat(plan.err()).contains("arrive twice", "stop the writers");
-    assertThat(recover().exits(0).out()).contains("Resent 290 row(s)");
+    shop.rest().awaitRunning(shop.name());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"recover", "install"})
   void should_repair_a_truncation_of_all_tables_with_one_command(String command) throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
-    write(1, 1);
-    delivered(1);
+    shop.write(1, 1);
+    shop.delivered(1);
     String truncate =
         "TRUNCATE "
             + shop.texts(
@@ -297,12 +199,12 @@ class RecoverIT {
             return false;
           }
         });
-    write(2, 2);
+    shop.write(2, 2);
 
     shop.ctl().run(command, "--yes").exits(0);
 
-    write(3, 3);
-    assertThat(delivered(3)).containsExactly("1", "2", "3");
+    shop.write(3, 3);
+    assertThat(shop.delivered(3)).containsExactly("1", "2", "3");
     shop.await("SELECT relay = 'cdc' AND problem IS NULL FROM outbox_status");
   }
 
@@ -312,16 +214,17 @@ class RecoverIT {
         "SELECT pg_drop_replication_slot('outbox')",
         "DROP PUBLICATION outbox",
         "SELECT outbox_create('public', 'outbox', shards => 2)",
-        "DELETE FROM outbox_marks");
+        "DELETE FROM outbox_baselines");
     shop.ctl().withoutConnect().run("install", "--yes").exits(0);
     shop.run(
         "SELECT outbox_write('order', n::text, 'Placed', '{}') FROM generate_series(1, 20) AS n");
     String events =
         "SELECT count(*) FROM outbox_read_slot('outbox_2_0', 'outbox_2_0', pg_current_wal_flush_lsn(), current_user, ARRAY['outbox'::regclass::oid])";
     List<String> before = shop.texts(events);
-    shop.run("SELECT pg_drop_replication_slot('outbox_2_1')");
+    shop.run(
+        "SELECT pg_drop_replication_slot('outbox_2_1')", "DROP PUBLICATION outbox_2_1");
 
-    assertThat(recover("--no-connector").exits(0).err()).contains("outbox_2_1");
+    assertThat(recover().exits(0).out()).contains("Create what is missing");
 
     assertThat(shop.texts(events)).isEqualTo(before).doesNotContain("0");
     assertThat(shop.texts("SELECT outbox_relay_obstacle() IS NULL")).containsExactly("t");
@@ -332,29 +235,5 @@ class RecoverIT {
         .run(
             Stream.concat(Stream.of("recover", "--yes"), Stream.of(arguments))
                 .toArray(String[]::new));
-  }
-
-  private void stop() {
-    shop.rest().stop(shop.name());
-    Wait.require(
-        "the stop", Installation.DEADLINE, () -> shop.rest().status(shop.name()).tasks().isEmpty());
-    shop.await(RELEASED);
-  }
-
-  private void write(int from, int to) throws SQLException {
-    for (int n = from; n <= to; n++) {
-      shop.run("SELECT outbox_write('%s', 'a', 'Placed', '%d')".formatted(shop.name(), n));
-    }
-  }
-
-  private List<String> delivered(int count) {
-    Supplier<List<String>> values =
-        () ->
-            shop.records(shop.topic(), count).stream()
-                .map(ConsumerRecord::value)
-                .distinct()
-                .toList();
-    Wait.require(count + " events", Installation.DEADLINE, () -> values.get().size() >= count);
-    return values.get();
   }
 }

@@ -107,16 +107,15 @@ class OverloadsIT {
     shop.rest().stop(shop.name());
     awaitIdleSlot();
     shop.append(1, 1, 1);
-    shop.run("SELECT pg_logical_emit_message(true, 'outbox.public.other', '')");
-    assertThat(run("spill --yes").out()).contains("Moved");
+    assertThat(run("spill --yes").out()).contains("Dropped");
     shop.rest().resume(shop.name());
     shop.records(shop.topic(), 3);
-    shop.await("SELECT count(*) = 0 FROM outbox_held WHERE state = 'spilled'");
+    shop.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox' AND confirmed_flush_lsn IS NOT NULL");
     operate();
 
     shop.rest().stop(shop.name());
     awaitIdleSlot();
-    shop.run("SELECT pg_drop_replication_slot('outbox')");
+    run("drop-slot --yes");
     shop.append(2, 2, 1);
     shop.ctl().run("recover", "--yes");
     assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'outbox'"))

@@ -28,16 +28,18 @@ class ScheduledSpillIT {
   }
 
   @Test
-  void should_warn_about_a_slot_that_cannot_be_spilled_and_fail_when_it_is_lost()
-      throws SQLException {
+  void should_only_warn_below_the_threshold_and_accept_a_slot_that_is_gone() throws SQLException {
     limitWal("4GB");
-    assertThat(spill().exits(0).text()).contains("was not spilled");
+    assertThat(spill().exits(0).text()).contains("was not dropped", "OutboxCdcSource");
+
+    shop.run("SELECT outbox_cdc_register('outbox', 'outbox')");
+    assertThat(spill().exits(0).text()).contains("not above 1024 MB");
+    assertThat(shop.texts("SELECT spill_checked_at FROM outbox_slots")).doesNotContainNull();
+    limitWal("-1");
+    assertThat(spill().exits(0).text()).contains("not above 10 GB");
 
     shop.run("SELECT pg_drop_replication_slot('outbox')");
-
-    spill().exits(1);
-    limitWal("-1");
-    spill().exits(1);
+    assertThat(spill().exits(0).text()).contains("no_slot");
   }
 
   private void limitWal(String size) throws SQLException {

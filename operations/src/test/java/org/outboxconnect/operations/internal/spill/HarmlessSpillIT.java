@@ -1,33 +1,26 @@
 package org.outboxconnect.operations.internal.spill;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.outboxconnect.operations.internal.UserDatabase;
+import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -40,8 +33,6 @@ import org.postgresql.replication.PGReplicationStream;
 class HarmlessSpillIT {
 
   private static final String OWN = " FROM pg_replication_slots WHERE slot_name = 'outbox'";
-  private static final String RETAINED = "SELECT pg_current_wal_lsn() - restart_lsn" + OWN;
-  private static final String SESSION = "'00000000-0000-0000-0000-00000000000a'";
   private static final int MB = 1 << 20;
 
   private final WorkFolder folder = WorkFolder.create();
@@ -61,7 +52,7 @@ class HarmlessSpillIT {
     run(
         "CREATE TABLE ballast (filler text)",
         "CREATE ROLE spiller LOGIN REPLICATION PASSWORD 'spiller' IN ROLE outbox_relay, pg_signal_backend");
-    startSession();
+    run("SELECT outbox_cdc_register('outbox', 'outbox')");
   }
 
   @AfterEach
@@ -71,124 +62,94 @@ class HarmlessSpillIT {
   }
 
   @Test
-  void should_copy_each_event_once_and_move_nothing_while_a_listed_standby_is_down()
+  void should_release_the_wal_and_keep_the_events() throws Exception {
+    run(write(1), ballast(20));
+    assertThat(outcome(spill(0, "--above=1GB"))).isEqualTo("below_threshold");
+    spill(0, "--dry-run");
+
+    JsonNode result = spill(0, "--above=16MB").json().path("slots").get(0);
+
+    assertThat(result.path("outcome").asText()).isEqualTo("dropped");
+    assertThat(result.path("released_bytes").asLong()).isGreaterThan(16 * MB);
+    assertThat(text("SELECT concat(pending_rows, problem_code, possible_gap) FROM outbox_status"))
+        .isEqualTo("1slot_missing");
+    assertThat(outcome(spill(0))).isEqualTo("no_slot");
+  }
+
+  @Test
+  void should_refuse_while_something_else_keeps_the_same_wal() throws Exception {
+    run("SELECT pg_create_physical_replication_slot('down', true)", ballast(20));
+    assertRefused("would free no WAL", "physical slot down");
+
+    run("SELECT pg_drop_replication_slot('down')");
+    server.set("wal_keep_size", "1GB");
+    assertRefused("would free no WAL", "wal_keep_size");
+
+    server.set("wal_keep_size", "0");
+    run("SELECT pg_switch_wal()", "SELECT pg_create_logical_replication_slot('new', 'pgoutput')");
+    assertThat(outcome(spill(0))).isEqualTo("dropped");
+  }
+
+  @Test
+  void should_drop_the_older_slot_first_when_the_outboxes_of_two_databases_stall()
       throws Exception {
-    run("SELECT pg_create_physical_replication_slot('down', true)");
-    server.set("synchronized_standby_slots", "down");
-    run(write("write", 1), write("emit", 2), write("append", 0));
-    String confirmed = text("SELECT confirmed_flush_lsn" + OWN);
+    server.createDatabase("other");
+    Ctl other = ctl(server.user(), server.password(), "other");
+    other.run("install", "--yes", "--name=other", "--schema=public").exits(0);
+    new UserDatabase(server, "other").run("SELECT outbox_cdc_register('other', 'other')");
+    run(ballast(20));
 
-    try (Connection connector = replicate()) {
-      stream(connector);
-      assertThat(outcome(spill(0))).isEqualTo("copied 2");
-      run(write("write", 3)); // the writers copy from now on
-      assertThat(outcome(spill(0))).isEqualTo("copied 0");
-
-      assertThat(text("SELECT active_pid" + OWN)).isEqualTo(pidOf(connector));
-    }
-    assertThat(text("SELECT confirmed_flush_lsn" + OWN)).isEqualTo(confirmed);
-    assertThat(text("SELECT count(*) FROM outbox_held")).isEqualTo("0");
-    assertThat(admin().run("status", "--output=json").json().path("safety_copies")).hasSize(1);
-
-    server.set("synchronized_standby_slots", "");
-    loseSlot();
-    run("DELETE FROM outbox");
-    assertThat(admin().run("recover", "--yes").text()).doesNotContain("may have lost");
-    assertThat(texts("SELECT payload FROM outbox JOIN outbox_fallback USING (id) ORDER BY lsn"))
-        .containsExactly("1", "2", "3");
+    assertThat(other.run("spill", "--yes").exits(1).err()).contains("logical slot outbox");
+    assertThat(outcome(spill(0))).isEqualTo("dropped");
+    assertThat(other.run("spill", "--yes").exits(0).out()).contains("Dropped slot other");
   }
 
   @Test
-  void should_keep_the_gap_for_a_writer_whose_snapshot_is_older_than_the_copies() throws Exception {
-    run("SELECT pg_create_physical_replication_slot('down', true)");
-    server.set("synchronized_standby_slots", "down");
-    try (Connection old = server.connect()) {
-      run(old, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
-      assertThat(outcome(spill(0))).isEqualTo("copied 0");
-      run(old, write("write", 1), "COMMIT");
-    }
-    assertThat(text("SELECT count(*) FROM outbox_copies")).isEqualTo("0");
+  void should_refuse_a_slot_whose_events_may_have_no_row() throws Exception {
+    run("CREATE ROLE orm LOGIN; GRANT INSERT, DELETE ON outbox TO orm");
+    assertRefused("orm");
 
-    server.set("synchronized_standby_slots", "");
-    loseSlot();
-
-    assertThat(admin().run("recover", "--yes").text()).contains("may have lost");
-  }
-
-  @Test
-  void should_stream_a_large_transaction_and_store_only_its_committed_events() throws Exception {
     run(
-        "BEGIN",
-        write("write", 1),
-        "SAVEPOINT undone",
-        write("write", -1),
-        ballast(8),
-        "ROLLBACK TO undone",
-        ballast(10),
-        write("write", 2),
-        "COMMIT",
-        "BEGIN",
-        write("write", -2),
-        ballast(8),
-        "ROLLBACK",
-        write("emit", 3));
+        "REVOKE DELETE ON outbox FROM orm",
+        "CREATE TABLE own (id uuid, aggregate_id text, payload jsonb)",
+        "ALTER PUBLICATION outbox ADD TABLE own");
+    assertRefused("it carries own", "one-table");
 
-    assertThat(outcome(spill(0))).isEqualTo("spilled 3");
-
-    assertThat(spilledPayloads()).containsExactly("1", "2", "3");
-    assertThat(
-            text(
-                "SELECT spill_bytes || ' ' || (stream_bytes > 8e6) FROM pg_stat_replication_slots"))
-        .isEqualTo("0 true");
-  }
-
-  /** PostgreSQL reports no abort for a large subtransaction that it has first written to disk. */
-  @ParameterizedTest
-  @ValueSource(strings = {"write", "emit"})
-  void should_omit_the_events_of_a_rolled_back_savepoint_that_was_open_during_an_earlier_spill(
-      String mode) throws Exception {
-    try (Connection open = server.connect()) {
-      run(open, "BEGIN", write(mode, 1), "SAVEPOINT undone", write(mode, -1), ballast(20));
-      assertThat(outcome(spill(0))).isEqualTo("spilled 0");
-      run(open, "SAVEPOINT deeper", ballast(4), "ROLLBACK TO undone", write(mode, 2), "COMMIT");
-    }
-
-    assertThat(outcome(spill(0))).isEqualTo("spilled 2");
-
-    assertThat(spilledPayloads()).containsExactly("1", "2");
+    run("DROP TABLE own", "SELECT outbox_set_relay('unknown')");
+    assertRefused("OutboxCdcSource");
   }
 
   @Test
-  void should_stay_below_the_limit_and_pass_its_own_wal() throws Exception {
-    server.set("max_slot_wal_keep_size", "32MB");
-    int events = 0;
-    try (Connection open = server.connect()) {
-      run(open, "BEGIN", ballast(0), "SELECT pg_current_xact_id()"); // nothing can be released
-      while (number(RETAINED) < 22 * MB) {
-        run(
-            "SELECT outbox_write(array_fill(NULL::uuid, '{500}'), ones, ones, ones, ones, array_fill(NULL::text, '{500}')) FROM (SELECT array_fill('1'::text, '{500}')) AS given (ones)");
-        events += 500;
-      }
+  void should_refuse_a_slot_that_an_unconverted_installation_shares() throws Exception {
+    run(
+        Stream.concat(
+                Stream.of("CREATE SCHEMA old", "SET search_path = old"),
+                SchemaScripts.OUTBOX.scripts().stream().limit(32).map(SchemaScripts.Script::text))
+            .toArray(String[]::new));
+    run("ALTER PUBLICATION outbox ADD TABLE old.outbox, old.outbox_heartbeat");
 
-      Ctl.Result stopped = spill(1);
-
-      assertThat(outcome(stopped)).startsWith("stopped");
-      assertThat(stopped.text()).contains("raise that limit");
-      assertThat(number(RETAINED)).isLessThan(32 * MB);
-    }
-    run("CHECKPOINT");
-    server.set("max_slot_wal_keep_size", "128MB");
-    long before = number(RETAINED);
-
-    JsonNode result = spill(0).json().path("slots").get(0);
-
-    assertThat(number(RETAINED)).isLessThan(2 * MB); // first, because reading rows can write WAL
-    assertThat(spilledPayloads()).hasSize(events);
-    assertThat(result.path("released_bytes").asLong()).isBetween(before - 2 * MB, before + MB);
+    assertRefused("schema old is older than V37", "outboxctl install");
   }
 
   @Test
-  void should_take_the_slot_of_a_connector_that_moves_but_falls_behind() throws Exception {
+  void should_name_the_missing_privilege() throws Exception {
+    run("ALTER ROLE spiller NOREPLICATION");
+    assertThat(spill(1).err()).contains("lacks REPLICATION");
+
+    run("ALTER ROLE spiller REPLICATION", "REVOKE outbox_relay FROM spiller");
+    run("GRANT outbox_monitor TO spiller");
+    assertThat(spill(1).err()).contains("may not spill", "outbox_relay");
+  }
+
+  private void assertRefused(String... reasons) throws SQLException {
+    Ctl.Result result = spill(1);
+    assertThat(outcome(result)).isEqualTo("refused");
+    assertThat(result.err()).contains(reasons);
+    assertThat(text("SELECT count(*)" + OWN)).isEqualTo("1");
+  }
+
+  @Test
+  void should_drop_the_slot_of_a_connector_that_moves_but_falls_behind() throws Exception {
     run(ballast(20));
     try (Connection connector = replicate()) {
       PGReplicationStream stream = stream(connector);
@@ -201,13 +162,13 @@ class HarmlessSpillIT {
                 confirm(stream, number("SELECT confirmed_flush_lsn - '0/0'" + OWN) + 1_000);
               });
 
-      assertThat(outcome(result)).startsWith("spilled");
+      assertThat(outcome(result)).isEqualTo("dropped");
       connector.abort(Runnable::run); // the spill has ended its session, so closing it can fail
     }
   }
 
   @Test
-  void should_name_an_open_transaction_and_leave_a_healthy_connector_alone() throws Exception {
+  void should_leave_a_healthy_connector_alone_beside_an_open_transaction() throws Exception {
     server.set("max_slot_wal_keep_size", "32MB");
     try (Connection open = server.connect();
         Connection connector = replicate()) {
@@ -215,7 +176,7 @@ class HarmlessSpillIT {
       PGReplicationStream stream = stream(connector);
       Step confirmAll =
           () -> {
-            run(write("write", 1));
+            run(write(1));
             confirm(stream, number("SELECT pg_current_wal_flush_lsn() - '0/0'"));
           };
       Wait.require(
@@ -228,77 +189,19 @@ class HarmlessSpillIT {
 
       Ctl.Result result = spillWhile("--above=auto", confirmAll);
 
-      assertThat(outcome(result)).isEqualTo("catching_up 0");
-      assertThat(result.text()).contains("of process " + pidOf(open));
+      assertThat(outcome(result)).isEqualTo("catching_up");
       assertThat(text("SELECT active_pid" + OWN)).isEqualTo(pidOf(connector));
     }
   }
 
   @Test
-  void should_hold_no_lock_while_it_waits_for_a_synchronous_standby(@TempDir Path logs)
-      throws Exception {
-    run(write("write", 1));
+  void should_not_wait_for_a_synchronous_standby() throws Exception {
     run("ALTER ROLE %s SET synchronous_commit = local".formatted(server.user()));
     server.set("synchronous_standby_names", "down");
-    Process killed = spiller().start(logs.resolve("spill.log"), "spill", "--yes");
-    try {
-      await("SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
-    } finally {
-      killed.destroyForcibly().waitFor();
-    }
 
-    startSession();
+    Ctl.Result result = CompletableFuture.supplyAsync(() -> spill(0)).get(1, TimeUnit.MINUTES);
 
-    await("SELECT count(*) = 0 FROM pg_locks WHERE locktype = 'advisory'");
-    Ctl.Result result = spill(0);
-    assertThat(outcome(result)).isEqualTo("copied 1");
-    assertThat(result.text()).contains("synchronous_standby_names");
-  }
-
-  @Test
-  void should_begin_the_gap_of_a_lost_slot_at_the_last_spill() throws Exception {
-    admin().run("install", "--yes", "--copy-after=never").exits(0);
-    run("UPDATE outbox_heartbeat SET acknowledged = now() - interval '1 hour'", write("write", 1));
-    String before = text("SELECT clock_timestamp()");
-    spill(0);
-
-    loseSlot();
-    admin().run("recover", "--yes");
-
-    assertThat(text("SELECT since > '%s' FROM outbox_gap_starts".formatted(before))).isEqualTo("t");
-  }
-
-  @Test
-  void should_neither_strand_nor_miss_spilled_events_when_the_slot_is_retired() throws Exception {
-    run(write("append", 1));
-    spill(0);
-    run(
-        Files.readString(Installation.ROOT.resolve("schema/recovery/retire_slot.sql"))
-            .split("(?<=\\$function\\$;)"));
-
-    for (String relay : List.of("polling", "switching")) {
-      assertThatThrownBy(() -> run("SELECT outbox_set_relay('%s')".formatted(relay)))
-          .hasMessageContaining("held or spilled events");
-    }
-    admin().run("recover", "--yes");
-    startSession();
-    run("SELECT outbox_cdc_spilled_delete('outbox', -9223372036854775807, -1)");
-
-    assertThat(
-            text(
-                "SELECT concat(problem_code, (SELECT count(*) FROM outbox_held)) FROM outbox_status"))
-        .isEqualTo("0");
-  }
-
-  @Test
-  void should_refuse_a_slot_that_decodes_prepared_transactions() throws Exception {
-    run(
-        "SELECT pg_drop_replication_slot('outbox')",
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', false, true)");
-    startSession();
-
-    assertThat(spill(1).text()).contains("two_phase");
-    assertThat(text("SELECT outbox_spill_obstacle('outbox')")).contains("two_phase");
+    assertThat(outcome(result)).isEqualTo("dropped");
   }
 
   private interface Step {
@@ -323,43 +226,14 @@ class HarmlessSpillIT {
     return running.join();
   }
 
-  private void startSession() throws SQLException {
-    run(
-        "SET lock_timeout = '5s'",
-        "SELECT outbox_cdc_register('outbox', 'outbox', true)",
-        "SELECT outbox_cdc_spill_reader('outbox', %s, NULL, 0)".formatted(SESSION),
-        "SELECT outbox_beat('outbox', now()) FROM set_config('outbox.parks', 'true', true) AS parks, set_config('outbox.healthy_age', '1 hour', true) AS age");
-  }
-
-  private void confirm(PGReplicationStream stream, long lsn) throws SQLException {
-    run("SELECT outbox_cdc_confirm('outbox', '%s')".formatted(PgOutput.lsnText(lsn)));
+  private static void confirm(PGReplicationStream stream, long lsn) throws SQLException {
     while (stream.readPending() != null) {}
     stream.setFlushedLSN(LogSequenceNumber.valueOf(lsn));
     stream.forceUpdateStatus();
   }
 
-  private void loseSlot() throws SQLException {
-    await("SELECT NOT active" + OWN);
-    run("SELECT pg_drop_replication_slot('outbox')");
-  }
-
-  /** As a connector of any release reads them. */
-  private List<String> spilledPayloads() throws SQLException {
-    List<String> payloads = new ArrayList<>();
-    for (String hex :
-        texts(
-            "SELECT encode(change, 'hex') FROM outbox_held WHERE outbox_table = 'outbox'::regclass ORDER BY place")) {
-      PgOutput.Message message = PgOutput.parse(ByteBuffer.wrap(HexFormat.of().parseHex(hex)));
-      payloads.add(
-          message instanceof PgOutput.Emitted emitted
-              ? UTF_8.decode(emitted.content()).toString().replaceAll(".*:|}", "")
-              : ((PgOutput.Insert) message).values()[4]);
-    }
-    return payloads;
-  }
-
-  private static String write(String mode, int payload) {
-    return "SELECT outbox_%s('o', 'a', 'E', '%d')".formatted(mode, payload);
+  private static String write(int payload) {
+    return "SELECT outbox_write('o', 'a', 'E', '%d')".formatted(payload);
   }
 
   private static String ballast(int megabytes) {
@@ -376,22 +250,21 @@ class HarmlessSpillIT {
   }
 
   private static String outcome(Ctl.Result result) {
-    JsonNode slot = result.json().path("slots").get(0);
-    return slot.path("outcome").asText() + " " + slot.path("events").asLong();
+    return result.json().at("/slots/0/outcome").asText();
   }
 
   private Ctl admin() {
-    return ctl(server.user(), server.password());
+    return ctl(server.user(), server.password(), "postgres");
   }
 
   private Ctl spiller() {
-    return ctl("spiller", "spiller");
+    return ctl("spiller", "spiller", "postgres");
   }
 
-  private Ctl ctl(String user, String password) {
+  private Ctl ctl(String user, String password, String database) {
     return Ctl.PLAIN.with(
         "OUTBOXCTL_URL",
-        "postgres://%s:%s@%s:%d/postgres".formatted(user, password, server.host(), server.port()));
+        "postgres://%s:%s@%s:%d/%s".formatted(user, password, server.host(), server.port(), database));
   }
 
   private Connection replicate() throws SQLException {
@@ -417,10 +290,6 @@ class HarmlessSpillIT {
 
   private static String pidOf(Connection connection) throws SQLException {
     return Integer.toString(connection.unwrap(PGConnection.class).getBackendPID());
-  }
-
-  private void await(String query) {
-    Wait.require(query, Installation.DEADLINE, () -> "t".equals(text(query)));
   }
 
   private long number(String query) throws SQLException {
@@ -451,6 +320,7 @@ class HarmlessSpillIT {
 
   private static void run(Connection connection, String... statements) throws SQLException {
     try (Statement statement = connection.createStatement()) {
+      statement.setEscapeProcessing(false);
       for (String sql : statements) {
         statement.execute(sql);
       }

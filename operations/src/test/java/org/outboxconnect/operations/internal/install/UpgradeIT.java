@@ -1,0 +1,129 @@
+package org.outboxconnect.operations.internal.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.operations.internal.Ctl;
+import org.outboxconnect.operations.internal.Installation;
+
+/** {@code install} and the other commands on the schema of 0.8.0, which has events in its slot. */
+@Tag("extended")
+class UpgradeIT {
+
+  private static final int RELEASED = 32;
+  private static final String VERSION = "SELECT outbox_installed_version()";
+
+  @RegisterExtension final Installation shop = new Installation();
+
+  @BeforeEach
+  void installRelease() throws SQLException {
+    InstallDatabaseIT.installReleased(shop, RELEASED);
+    shop.createRelayUser();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9, 10})
+  void should_deliver_everything_when_it_is_repeated_after_an_abort(int step) throws Exception {
+    shop.start(shop.releasedDebezium());
+    shop.write(1, 1);
+    shop.delivered(1);
+    shop.rest().pause(shop.name());
+    shop.write(2, 3);
+
+    shop.ctl().abortBeforeStep(step, "install", "--yes");
+    shop.write(4, 5);
+    assertThat(shop.ctl().run("install", "--yes").exits(0).text()).doesNotContain("may have lost");
+
+    shop.write(6, 6);
+    assertThat(shop.delivered(6)).containsExactly("1", "2", "3", "4", "5", "6");
+    shop.await("SELECT relay = 'cdc' AND pending_rows = 0 AND problem IS NULL FROM outbox_status");
+  }
+
+  @Test
+  void should_refuse_while_an_unknown_connector_reads_the_slot() throws Exception {
+    shop.start(shop.releasedDebezium());
+    shop.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox'");
+    Ctl alone = shop.ctl().withoutConnect();
+
+    assertThat(alone.run("install", "--yes").exits(1).err())
+        .contains("is being read", "--connect", "spec.state: stopped");
+    assertThat(alone.run("install", "--print-sql").exits(0).err()).contains("Stop its connector");
+    assertThat(shop.ctl().run("install", "--dry-run").exits(0).out())
+        .containsSubsequence(
+            "V33 to V36", "Stop connector", "drop slot outbox", "V37", "OutboxCdcSource", "Resume");
+    assertThat(shop.texts(VERSION)).containsExactly("" + RELEASED);
+
+    shop.stopConnector();
+    shop.write(1, 2);
+    assertThat(alone.run("install", "--yes").exits(0).out()).contains("retained");
+    assertThat(shop.texts("SELECT payload FROM outbox WHERE transient ORDER BY position"))
+        .containsExactly("1", "2");
+  }
+
+  @Test
+  void should_resume_a_connector_that_has_waited_for_the_upgrade() throws Exception {
+    shop.write(1, 2);
+    shop.rest().create(shop.connector("outbox-cdc.json"));
+
+    shop.ctl().run("install", "--yes").exits(0);
+
+    assertThat(shop.delivered(2)).containsExactly("1", "2");
+  }
+
+  @Test
+  void should_convert_every_outbox_and_an_undecodable_slot() throws Exception {
+    shop.run("SELECT outbox_create('public', 'second', 'second', 'second')");
+    InstallDatabaseIT.administerReleased(shop, "second");
+    shop.write(1, 2);
+    shop.run("SELECT second_write('order', 'a', 'Placed', '3')", "DROP PUBLICATION outbox");
+
+    shop.ctl().withoutConnect().run("install", "--yes").exits(0);
+
+    assertThat(shop.texts("SELECT concat(pending_rows, problem) FROM outbox_status ORDER BY 1"))
+        .containsExactly("1", "2");
+  }
+
+  @Test
+  void should_name_install_in_the_commands_that_need_the_conversion() throws Exception {
+    for (String command : List.of("spill", "drop-slot", "recover")) {
+      assertThat(shop.ctl().withoutConnect().run(command, "--yes").exits(1).err())
+          .contains("older than V37", "outboxctl install");
+    }
+
+    assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'outbox'"))
+        .isNotEmpty();
+  }
+
+  @Test
+  void should_repair_a_truncated_registry_before_the_upgrade() throws Exception {
+    shop.write(1, 1);
+    shop.run("TRUNCATE outbox_registry, outbox_marks CASCADE");
+
+    shop.ctl().withoutConnect().run("install", "--yes").exits(0);
+
+    assertThat(shop.texts("SELECT concat(pending_rows, problem) FROM outbox_status"))
+        .containsExactly("1");
+  }
+
+  @Test
+  void should_uninstall_without_an_upgrade_once_the_slot_is_empty() throws Exception {
+    shop.run(
+        "SELECT outbox_set_relay('cdc', messages => true)",
+        "SELECT outbox_emit('order', 'a', 'Placed', '1')");
+    Ctl alone = shop.ctl().withoutConnect();
+    assertThat(alone.run("uninstall", "--yes").exits(1).err())
+        .contains("1 event(s) are undelivered");
+
+    shop.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
+    alone.run("uninstall", "--yes").exits(0);
+
+    assertThat(shop.texts(InstallIT.LEFTOVERS)).isEmpty();
+  }
+}
