@@ -195,7 +195,7 @@ public final class MonitorView {
 
   /**
    * Returns the monitor's findings about the given outboxes, their slots and their server. It
-   * includes only warnings and critical findings, and leaves out those that the command has already
+   * includes only warnings, critical findings and an old snapshot that blocks vacuum, and leaves out those that the command has already
    * reported itself.
    *
    * @param tables the names of those outboxes
@@ -205,7 +205,10 @@ public final class MonitorView {
     List<OutboxSample> shown = outboxes(outbox -> tables.contains(name(outbox)));
     return checkup.value().stream()
         .flatMap(found -> found.findings().stream())
-        .filter(found -> found.severity().compareTo(Severity.WARNING) >= 0)
+        .filter(
+            found ->
+                found.severity().compareTo(Severity.WARNING) >= 0
+                    || found.kind() == FindingKind.VACUUM_BLOCKED)
         .filter(found -> !found.kind().isUnknown())
         .flatMap(found -> withSubject(found, shown, reported))
         .toList();

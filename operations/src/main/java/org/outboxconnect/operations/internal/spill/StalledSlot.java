@@ -78,7 +78,7 @@ final class StalledSlot {
       if (obstacle != null) {
         return users.refusal(
             obstacle,
-            "correct that, or get the connector running (docs/operations/slot-recovery.md)");
+            "correct that, or get the connector running (docs/operations/spilling.md#refusals)");
       }
     }
     return null;
