@@ -13,7 +13,7 @@
 --   outbox_poller       for the polling connector's login role, which does not need REPLICATION
 --   outbox_monitor      for monitoring: reads aggregate_type, created_at, published_at and position, and the reasons
 --                       of parked events, but no payloads or headers
---   outbox_housekeeper  for schedulers and operators: may call outbox_cleanup, outbox_mark_published, outbox_release and
+--   outbox_housekeeper  for schedulers and operators: may call outbox_cleanup, outbox_release and
 --                       outbox_discard. They run with its privileges, so it may delete rows and set published_at,
 --                       but it reads no payloads, headers or aggregates
 --
@@ -37,7 +37,7 @@ DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   callers_timeout CONSTANT text := pg_catalog.current_setting('lock_timeout');
   setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
-    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename IN ('outbox_registry', 'outbox_marks') AND pg_catalog.to_regclass('outbox') IS NULL
     HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
   wanted_suffix CONSTANT text := '_' || nullif(pg_catalog.current_setting('outbox.role_suffix', true), '');
@@ -128,7 +128,8 @@ BEGIN
   IF is_registered AND suffix = '' THEN
     suffix := coalesce((
       SELECT parts[1] FROM pg_class, regexp_match(pg_get_userbyid(relowner), '^outbox_owner(_[a-z0-9_]+)$') AS parts
-      WHERE relnamespace = outbox_schema AND relname = 'outbox_reads' AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL), '');
+      WHERE relnamespace = outbox_schema AND relname IN ('outbox_reads', 'outbox_baselines') AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+      LIMIT 1), '');
   END IF;
   IF is_registered AND suffix <> wanted_suffix OR wanted_suffix !~ '^_[a-z0-9_]{1,44}$' THEN
     RAISE EXCEPTION USING
@@ -148,7 +149,7 @@ BEGIN
     suffix := coalesce(wanted_suffix, (
       SELECT parts[1] FROM pg_class, LATERAL (SELECT relowner UNION ALL SELECT grantee FROM aclexplode(relacl)) AS holder (role),
         regexp_match(pg_get_userbyid(role), '^outbox_(?:owner|housekeeper)(|_[a-z0-9_]+)$') AS parts
-      WHERE relnamespace = home AND relname = 'outbox_marks' AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+      WHERE relnamespace = home AND relname IN ('outbox_registry', 'outbox_marks') AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
       ORDER BY role <> relowner LIMIT 1), CASE WHEN shares_roles THEN '' END);
   END IF;
 
@@ -334,12 +335,12 @@ BEGIN
     SELECT oid::regprocedure, is_of_table
     FROM pg_proc, LATERAL (
       SELECT pronamespace = outbox_schema AND starts_with(prosrc, '-- Made by outbox_create')
-             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$'), false)
+             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit|names)(?:_bytes|_tombstone)?(?:_to)?$'), false)
     ) AS kind (is_of_table)
     WHERE proowner IN (former_owner, owner) AND (is_of_table OR oid = ANY (our_routines))
   LOOP
     EXECUTE format('ALTER ROUTINE %s OWNER TO %s', name, owner);
-    IF is_write_function THEN
+    IF is_write_function AND name !~ '_names"?\(\)$' THEN
       EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO outbox_writer%2$s', name, suffix);
     END IF;
   END LOOP;
@@ -357,7 +358,7 @@ BEGIN
   END IF;
   FOR name IN
     SELECT oid::regclass FROM pg_class
-    WHERE oid = ANY (our_tables) AND relname IN ('outbox_marks', 'outbox_adoption_rows', 'outbox_discarded') AND relowner = owner
+    WHERE oid = ANY (our_tables) AND relname IN ('outbox_adoption_rows', 'outbox_discarded') AND relowner = owner
   LOOP
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_housekeeper%2$s', name, suffix);
   END LOOP;
@@ -369,9 +370,10 @@ BEGIN
       name, suffix);
   END LOOP;
   FOR name IN
-    SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_spills' AND relowner = owner
+    SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_slots' AND relowner = owner
+      AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = oid AND attname = 'spill_checked_at')
   LOOP
-    EXECUTE format('GRANT SELECT (slot_name, checked_at) ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
+    EXECUTE format('GRANT SELECT (slot_name, spill_checked_at) ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
   END LOOP;
   FOR name IN
     SELECT oid::regclass FROM pg_class
@@ -383,30 +385,23 @@ BEGIN
     SELECT format('GRANT EXECUTE ON FUNCTION %s TO %s', oid::regprocedure, replace(grantees, ',', suffix || ',') || suffix)
     FROM pg_proc JOIN (VALUES
       ('outbox_housekeeper', '{
-        outbox_cleanup, outbox_mark_published, outbox_mark_rows, outbox_entry, outbox_check_arguments, outbox_is_outbox,
-        outbox_relay_obstacle, outbox_shard_obstacle, outbox_filter_obstacle, outbox_shard_name, outbox_shard_filter,
-        outbox_confirmed, outbox_last_position, outbox_publication_entry, outbox_baseline, outbox_start_marks,
-        outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table, outbox_clear_gap, outbox_clear_quarantine,
-        outbox_discard_stale_marks, outbox_is_forwarded, outbox_cleanup_adopted, outbox_column_type, outbox_is_replaying,
-        outbox_highest_position, outbox_marks_await_read, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held,
-        outbox_pending_events, outbox_discard_pending}'::name[]),
+        outbox_cleanup, outbox_mark_published, outbox_entry, outbox_check_arguments, outbox_is_outbox,
+        outbox_relay_obstacle, outbox_release, outbox_discard, outbox_need_parked_table, outbox_parked_table,
+        outbox_clear_gap, outbox_clear_quarantine, outbox_is_forwarded, outbox_cleanup_adopted, outbox_column_type,
+        outbox_is_replaying, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held,
+        outbox_pending_events, outbox_discard_pending, outbox_shard_name, outbox_shard_filter}'::name[]),
       ('outbox_relay', '{
         outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
-        outbox_cdc_fallback, outbox_cdc_delivered, outbox_cdc_messages_until,
-        outbox_cdc_watch, outbox_cdc_probe, outbox_cdc_confirm_reads, outbox_cdc_probe_lost,
         outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold,
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
-        outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
-        outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete,
-        outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured, outbox_cdc_failed_events, outbox_cdc_parked_event,
-        outbox_cdc_precedes_retirement, outbox_cdc_discards_of, outbox_cdc_retried,
-        outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_keep_baselines, outbox_cdc_writers,
+        outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_cdc_precedes_drop, outbox_cdc_discards_of, outbox_cdc_retried,
+        outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_writers, outbox_note_spill_check,
         outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),
       ('outbox_relay, outbox_poller, outbox_monitor, outbox_housekeeper', '{
-        outbox_read_status, outbox_is_replaying, outbox_spill_obstacle, outbox_copies_since,
+        outbox_read_status, outbox_is_replaying, outbox_spill_obstacle,
         outbox_installed_version, outbox_installed_objects, outbox_count_held, outbox_first_waiting}')
     ) AS privilege (grantees, functions) ON proname = ANY (functions)
     WHERE oid = ANY (our_routines) AND proowner = owner

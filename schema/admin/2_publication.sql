@@ -1,7 +1,7 @@
 -- The outbox's registered publication, or that of setting outbox.publication_name: inserts into the outbox and
 -- the heartbeat table, nothing else. Before the slot, because a slot decodes with the publication as it was when the event was
--- written. May be repeated; for a further outbox it adds the table. It adds "position" to a column list that lacks it,
--- because the connector marks a delivered row by its position and ID.
+-- written. May be repeated; for a further outbox it adds the table. It adds "position" and "transient" to a column list that
+-- lacks them, because the connector needs them to delete or mark a delivered row.
 --
 -- With setting outbox.shards = 3, the publications "outbox_3_0" to "outbox_3_2", each with a third of the
 -- aggregates: from PostgreSQL 15 on, and each for a connector of its own.
@@ -19,7 +19,7 @@ DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   setting CONSTANT text := coalesce(nullif(pg_catalog.current_setting('outbox.table_name', true), ''), (
-    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename = 'outbox_marks' AND pg_catalog.to_regclass('outbox') IS NULL
+    SELECT 'outbox_connect.outbox' FROM pg_catalog.pg_tables WHERE tablename IN ('outbox_registry', 'outbox_marks') AND pg_catalog.to_regclass('outbox') IS NULL
     HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
   publication_name text := nullif(pg_catalog.current_setting('outbox.publication_name', true), '');
@@ -39,7 +39,7 @@ DECLARE
   columns text := '';
   added regclass[];
   await_writers regprocedure;
-  publish_position regprocedure;
+  complete_publication regprocedure;
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -72,7 +72,7 @@ BEGIN
     heartbeat := to_regclass(home || '.outbox_heartbeat');
     registry := to_regclass(home || '.outbox_shards');
     await_writers := to_regprocedure(home || '.outbox_await_writers(regclass[])');
-    publish_position := to_regprocedure(home || '.outbox_publish_position(regclass)');
+    complete_publication := to_regprocedure(home || '.outbox_complete_publication(regclass)');
   END LOOP;
   publication_name := coalesce(publication_name, 'outbox');
   shards := coalesce(shards, 1);
@@ -88,7 +88,8 @@ BEGIN
   -- PostgreSQL 14 knows no column lists. The columns left out are read by no relay, and decoding
   -- timestamps costs about a fifth of its throughput.
   IF current_setting('server_version_num')::integer >= 150000 THEN
-    columns := '(id, aggregate_type, aggregate_id, event_type, payload, headers, position)';
+    columns := format('(id, aggregate_type, aggregate_id, event_type, payload, headers, position%s)',
+                      (SELECT ', transient' FROM pg_attribute WHERE attrelid = outbox AND attname = 'transient'));
   END IF;
 
   IF shards < 1 OR shards > 1 AND current_setting('server_version_num')::integer < 150000 THEN
@@ -102,7 +103,7 @@ BEGIN
     name := publication_name;
     IF shards > 1 THEN
       name := format('%s_%s_%s', publication_name, shards, shard);
-      -- As the server prints it, because outbox_write compares the text.
+      -- As the server prints it, because outbox_slot_check compares the text.
       filter := format(
         '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (%s)::bigint) = %s)',
         shards, shard);
@@ -190,8 +191,8 @@ BEGIN
     END IF;
   END LOOP;
 
-  IF publish_position IS NOT NULL THEN
-    EXECUTE format('SELECT %s($1)', publish_position::regproc) USING outbox;
+  IF complete_publication IS NOT NULL THEN
+    EXECUTE format('SELECT %s($1)', complete_publication::regproc) USING outbox;
   END IF;
   IF await_writers IS NOT NULL THEN
     EXECUTE format('SELECT %s($1)', await_writers::regproc) USING added;

@@ -59,11 +59,6 @@ COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part 
 -- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
 -- publication. The function does nothing if the outbox is sharded, is read by a polling relay, or already uses another
 -- slot.
---
--- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
--- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded
--- the whole slot to read the unpublished events. That is sufficient proof, and this function records it with
--- outbox_prove_slot.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -88,8 +83,7 @@ BEGIN
   PERFORM outbox_home.outbox_create(nspname::text, relname::text, adoption.slot_name, adoption.publication_name, 1)
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = adoption.outbox_table;
   UPDATE outbox_home.outbox_registry SET adopted_publication = adoption.publication_name WHERE outbox_table = adoption.outbox_table;
-  -- The whole slot has just been decoded.
-  PERFORM outbox_home.outbox_prove_slot(adoption.slot_name, adoption.publication_name, true);
+  PERFORM outbox_home.outbox_start_baselines(adoption.outbox_table);
 END
 $function$;
 

@@ -1,5 +1,5 @@
--- Moves the bookmark of a polled outbox past its published rows. The bookmark is the value of the column "position" at
--- which the search for unpublished rows starts. The polling relay calls this function through outbox_polling_register.
+-- Moves the bookmark of an outbox past its published rows. The bookmark is the value of the column "position" at
+-- which the search for unpublished rows starts. Both relays call this function when they renew their registration.
 --
 -- Rows can commit out of the order of their positions. Suppose that row 11 has been published while row 10 is still
 -- uncommitted. If the bookmark moved past row 11, the search would miss row 10. The bookmark therefore moves only past
@@ -71,4 +71,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
-  'Private: moves the bookmark of a polled outbox past its published rows.';
+  'Private: moves the bookmark of an outbox past its published rows.';

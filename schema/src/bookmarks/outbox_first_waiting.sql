@@ -1,10 +1,9 @@
--- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start.
+-- Returns the value of the column "position" at which a search for the unpublished rows of an outbox can start.
 -- outbox_advance_waiting_bookmark, outbox_polled_until, and the status queries of outboxctl and the monitor call it.
 --
 -- The result is normally the outbox's bookmark. The bookmark is a stored position below which all rows have been published,
 -- and outbox_advance_waiting_bookmark maintains it. In the following cases, the result is a position before all rows, so
 -- that the search starts at the beginning:
--- - The outbox is not polled.
 -- - The owner of this function does not have the privileges of the outbox's owner.
 -- - outbox_bookmark returns no bookmark, for example because the bookmark has expired, or because unpublished rows may have
 --   appeared before it (see outbox_waiting_basis below).
@@ -18,7 +17,7 @@ DECLARE
   beginning CONSTANT bigint := -9223372036854775807;
   start bigint;
 BEGIN
-  IF (outbox_home.outbox_entry(outbox)).relay IS DISTINCT FROM 'polling' OR NOT outbox_home.outbox_is_owned(outbox) THEN
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
     RETURN beginning;
   END IF;
   start := outbox_home.outbox_bookmark('waiting'::text, outbox::oid::text, outbox_home.outbox_waiting_basis(outbox), false);
@@ -30,22 +29,18 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
-  'Private: a position below which a polled outbox has no unpublished row.';
+  'Private: a position below which an outbox has no unpublished row.';
 
--- Returns the basis of a polled outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
+-- Returns the basis of an outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
 -- is a value that changes whenever unpublished rows may appear before the bookmark. It is stored with the bookmark, and the
--- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
+-- bookmark is ignored if the current basis differs from the stored one. The basis has two parts:
 -- - The file node of the outbox, which changes when the table is truncated or rewritten.
 -- - The file node of the sequence for "position", which changes when the sequence is restarted.
--- - The result of outbox_flag_basis, which changes when recovery restores undelivered events to the outbox table, for
---   example after the loss of a slot. That matters because restored events get low positions. The two arguments -1 make
---   outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    outbox_home.outbox_flag_basis(outbox, -1, -1))
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
 $function$;
 
-COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';
+COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in an outbox.';

@@ -16,7 +16,7 @@
 -- table, but a lost bookmark only makes the next scan slower.
 --
 -- Some rows are not bookmarks, but hold other state that a crash may safely erase. For example,
--- outbox_advance_waiting_bookmark and outbox_note_new_rule each store a list of open transactions here, in the column
+-- outbox_advance_waiting_bookmark stores a list of open transactions here, in the column
 -- basis. Such a list is needed only until its transactions have ended, and a crash ends them.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,

@@ -15,7 +15,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   version CONSTANT integer := current_setting('server_version_num');
-  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  deadline CONSTANT timestamptz := clock_timestamp() + coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '60s')::interval;
   busy regclass;
 BEGIN
   IF added IS NULL OR mod(version, 10000) >= (CASE version / 10000 WHEN 14 THEN 18 WHEN 15 THEN 13 WHEN 16 THEN 9 WHEN 17 THEN 5 ELSE 0 END) THEN

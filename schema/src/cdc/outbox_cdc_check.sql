@@ -13,7 +13,7 @@ DECLARE
   heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
   code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
 BEGIN
-  IF code NOT IN ('publication_incomplete', 'publication_unread', 'slot_unproven') THEN
+  IF code NOT IN ('publication_incomplete', 'publication_unread') THEN
     RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
     RETURN;
   END IF;
@@ -32,9 +32,9 @@ BEGIN
   FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
   LATERAL (VALUES
     ('publication.name', CASE WHEN shard.publication_name <> publication
-      THEN format('the writers of %s rely on slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
+      THEN format('%s is registered for slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
     ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
-      THEN format('The fallback rows of %s cannot be published, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      THEN format('The delivered rows of %s cannot be deleted or marked, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
       ELSE outbox_home.outbox_relay_problem(outbox_table) END),
     ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
   WHERE shard.slot_name = slot AND finding.detail IS NOT NULL

@@ -1,6 +1,5 @@
--- Returns the server's system identifier and timeline as one string. Callers such as outbox_cdc_register and
--- outbox_drop_partitions store the string, and later compare it to notice that the server has been promoted, restored or
--- upgraded.
+-- Returns the server's system identifier and timeline as one string. outbox_cdc_register stores the string, and later
+-- compares it to notice that the server has been promoted, restored or upgraded.
 --
 -- The timeline could be taken from the result of pg_walfile_name, but Aurora does not support that function, so the
 -- timeline is read from the control file. After a promotion, the new timeline appears in two places in turn:
@@ -22,4 +21,4 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
+COMMENT ON FUNCTION outbox_cluster() IS 'Private: the server''s system identifier and timeline.';

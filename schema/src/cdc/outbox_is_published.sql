@@ -1,5 +1,5 @@
 -- Returns whether a publication publishes the inserts into a table, either because it lists the table or because it is FOR
--- ALL TABLES. The connector's functions and the recovery of a slot use it to find the tables that a slot carries. Despite
+-- ALL TABLES. The connector's functions use it to find the tables that a slot carries. Despite
 -- the argument's name, the table does not have to be an outbox.
 CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
 LANGUAGE sql STABLE

@@ -1,11 +1,5 @@
 -- Checks the slot and the publication of each shard of an outbox. It returns a message about the first problem that would
--- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
--- housekeeping and recovery call it.
---
--- The write function outbox_write tests the same conditions. If there is no problem, outbox_write deletes the row that it
--- has just inserted, because the relay will read the insert from the WAL. Otherwise the row has to stay in the table. For
--- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
--- functions agree.
+-- keep a new event from arriving through its slot, or NULL if there is none. Operators and outboxctl call it.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text
@@ -35,4 +29,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_relay_obstacle(regclass, name, name, integer) IS
-  'Returns why the CDC relay would not deliver an event that is written now, or NULL. Slot, publication and shards default to the registered ones.';
+  'Returns why the slot would not deliver an event that is written now, or NULL. The CDC relay then reads the event from the table. Slot, publication and shards default to the registered ones.';

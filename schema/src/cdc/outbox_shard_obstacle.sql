@@ -7,20 +7,18 @@ LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT format(CASE outbox_home.outbox_slot_check(outbox, slot, publication, filter)
+    WHEN 'slot_dropped' THEN 'slot "%1$s" has been dropped for good'
     WHEN 'slot_missing' THEN 'slot "%1$s" does not exist in database %4$I'
     WHEN 'slot_temporary' THEN 'slot "%1$s" is temporary'
     WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
     WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
     WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
-    WHEN 'slot_in_repair' THEN 'slot "%1$s" may be undecodable, and recovery/repair_slot.sql has not finished with it'
     WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
-    WHEN 'slot_unproven' THEN 'slot "%1$s" may be undecodable: it is older than publication "%2$s"'
     WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
     WHEN 'publication_filter' THEN 'publication "%2$s" does not publish exactly the inserts of %3$s with %5$s'
-    WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns'
+    WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns, position and transient'
     WHEN 'publication_unread' THEN 'the connector reads slot "%1$s" with a publication other than "%2$s"'
     WHEN 'publication_name' THEN 'Debezium cannot read publication "%2$s", whose name has capitals, whitespace, commas, quotes or backslashes'
-    WHEN 'probe_lost' THEN 'slot "%1$s" has skipped a probe that the connector inserted into %3$s'
   END, slot, publication, outbox, current_database(), filter)
 $function$;
 

@@ -5,8 +5,7 @@
 -- The four arrays have one element for each event. An event is identified by its place, which is its sequence number in
 -- outbox_held. The outcome is one of these:
 --
--- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
---   retained row in the outbox table, the function marks that row as published.
+-- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held, and settles its row.
 -- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
 -- - Any other outcome, such as 'parked': the event has to stay in outbox_held. The function stores the outcome as the
 --   event's new state.
@@ -53,4 +52,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
-  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+  'Private: deletes the held events that Kafka has acknowledged and settles their rows, and records why others stay.';

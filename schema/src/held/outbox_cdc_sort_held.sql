@@ -17,7 +17,7 @@ DECLARE
 BEGIN
   WITH own AS (
     SELECT place, aggregate_hash, CASE WHEN row_position > baseline THEN baseline + 1::numeric ELSE row_position END AS rank
-    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > 0 AND outbox_table = outbox),
+    FROM outbox_home.outbox_held WHERE slot_name = slot AND outbox_table = outbox),
   ranked AS MATERIALIZED (
     SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
     FROM own WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),

@@ -1,10 +1,9 @@
 -- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
 -- there is no such standby.
 --
--- The CDC relay and outboxctl spill call this function after they have moved events from the logical slot "slot" into a
--- table. They may advance the logical slot only when the standbys have received the table's new rows. Otherwise, a
--- standby's synchronized copy of the slot could move past the events before the rows arrive. If that standby were then
--- promoted, it would have the events neither in the slot nor in the table.
+-- The CDC relay calls this function before it sends rows from a table, and after it has stored held events. It continues
+-- only when the standbys have received those rows. Otherwise, a standby's synchronized copy of the slot could move past
+-- events that the standby does not have, or Kafka could get an event that a failover undoes.
 --
 -- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
 -- such a standby by either of these signs:

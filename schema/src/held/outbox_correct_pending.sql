@@ -18,7 +18,7 @@
 --    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
 --    that the corrected event replaces it.
 -- 3. It corrects the events that are unpublished rows of the outbox table.
--- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
+-- 4. After the last batch, it calls outbox_resume_repaired, which makes the relays pick up the corrected events.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -39,7 +39,7 @@ BEGIN
       FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
     FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
       AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox) IS TRUE
     RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
   INSERT INTO outbox_home.outbox_held_discards
   SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
@@ -51,7 +51,7 @@ BEGIN
      FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
      WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
   USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
-  PERFORM outbox_home.outbox_resume_repaired(outbox, event_ids, is_last);
+  PERFORM outbox_home.outbox_resume_repaired(outbox) WHERE is_last;
 END
 $function$;
 

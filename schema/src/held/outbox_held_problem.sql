@@ -1,13 +1,9 @@
--- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
--- outbox_status. Both are NULL if there is no problem.
---
--- Both kinds of event wait in the table outbox_held. A held event is one that the CDC relay has read but cannot send yet. A
--- spilled event is one that "outboxctl spill" has moved out of the slot. The column "place" is a sequence number, which is
--- positive for held events and negative for spilled events.
+-- Returns the code and the message of the first problem with an outbox's held events, for the view outbox_status. Both are
+-- NULL if there is no problem. A held event is one that the CDC relay has read but cannot send yet.
 --
 -- The problems are checked in this order:
 --
--- 1. held_stranded: there are held or spilled events, but no connector sends them.
+-- 1. held_stranded: there are held events, but no connector sends them.
 -- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
 -- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
 -- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.
@@ -25,15 +21,7 @@ AS $function$
   FROM (
     SELECT slot_name FROM outbox_home.outbox_held_slots
     WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
-  UNION ALL
-  SELECT 'held_stranded', format(
-    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource on that slot until they are delivered (docs/operations/undeliverable-events.md).',
-    outbox, known.slot_name)
-  FROM (
-    SELECT slot_name FROM outbox_home.outbox_spills
-    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
   SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
   FROM (VALUES
@@ -52,7 +40,7 @@ AS $function$
     outbox, topic)
   FROM (
     SELECT topic, reason FROM outbox_home.outbox_held
-    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, 'queued'::text))
+    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox))
     ORDER BY committed_at LIMIT 1000) AS oldest
   WHERE reason = 'topic_unavailable'
   LIMIT 1

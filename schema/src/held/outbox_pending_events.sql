@@ -4,8 +4,8 @@
 -- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
 -- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
 -- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
--- together with its LSN. An event that the relay has read from the outbox table instead of the slot (a "fallback row") has
--- no LSN. The function returns 0 as its LSN.
+-- together with its LSN. An event that the relay has read from the outbox table instead of the slot has no LSN. The
+-- function returns 0 as its LSN.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
 -- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.

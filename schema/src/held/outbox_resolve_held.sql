@@ -14,15 +14,10 @@
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events, and marks their rows. It records them in
+--    contains its ID. If "discard" is true, the function deletes the events, and settles their rows. It records them in
 --    outbox_held_discards, so that the relay omits them if the slot redelivers them.
 --    If "discard" is false, the function changes the events' state
 --    to 'queued'. In that case, event_ids can be NULL to release all parked events.
--- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
---    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
---    sending it.
--- 4. It deletes the events' copies from outbox_copies. Recovery restores events from those copies after the loss of the
---    slot. It would otherwise bring back a discarded event, or the original of a corrected event.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -55,9 +50,6 @@ BEGIN
       RETURNING event_id)
     SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
-  PERFORM outbox_home.outbox_delete_repeats(outbox);
-  -- Recovery would bring a discarded event back, or the original of a corrected one.
-  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
 END
 $function$;

@@ -1,17 +1,9 @@
 -- Makes the relays pick up the events that an operator has corrected or discarded. outboxctl passes such events in batches
--- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
--- true for the last batch.
---
--- For every batch, the function deletes the copies that the table outbox_copies has of the events in event_ids. Recovery
--- after the loss of the slot would otherwise restore a discarded event, or the original of a corrected event, from its
--- copy.
---
--- Two more steps take locks that block the relays, so they run only after the last batch:
+-- to outbox_correct_pending or outbox_discard_pending, and both call this function after the last batch, because it takes
+-- locks that block the relays.
 --
 -- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
---    number, it rereads outbox_held, the table of the events that it could not send yet. The function also calls
---    outbox_delete_repeats. That call concerns the corrected or discarded events that the relay had read from the outbox
---    table instead of the slot. It keeps the relay from sending their original versions.
+--    number, it rereads outbox_held, the table of the events that it could not send yet.
 -- 2. The polling relay "parks" an event that it cannot send, by listing the event in the table <outbox>_parked. The
 --    function deletes the entries of the corrected and discarded events, so that those events are not parked any more. This
 --    cannot be done batch by batch. Until this transaction commits, the relay sees the events unchanged, so it may park an
@@ -21,7 +13,7 @@
 -- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
 -- changed after a savepoint gets the ID of a subtransaction as its xmin.
-CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
+CREATE FUNCTION outbox_resume_repaired(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET jit = off
@@ -29,14 +21,9 @@ AS $function$
 DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
 BEGIN
-  -- Recovery would bring a discarded event back, or the original of a corrected one.
-  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
-  -- The relays wait for the following locks, so only the last batch takes them.
-  IF is_last THEN
-    UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
-    PERFORM outbox_home.outbox_delete_repeats(outbox);
-  END IF;
-  IF is_last AND parked IS NOT NULL THEN
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+
+  IF parked IS NOT NULL THEN
     -- This includes the events that the relay has parked since this transaction changed them.
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
     EXECUTE format(
@@ -45,5 +32,5 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
+COMMENT ON FUNCTION outbox_resume_repaired(regclass) IS
   'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';

@@ -1,4 +1,4 @@
--- Returns the last value that the sequence of the outbox's column "position" has handed out. Housekeeping, recovery and the
+-- Returns the last value that the sequence of the outbox's column "position" has handed out. The status and the
 -- CDC relay's checks use it to find out how far writers have got. The function does not use max(position), because that
 -- would miss the positions of rows that are not committed yet.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
@@ -16,4 +16,4 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Part of outbox_mark_published and outbox_resend.';
+COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Private: the last position that an outbox has handed out.';

@@ -27,22 +27,19 @@ COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
 -- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call this function. A role is
--- returned if it has been granted SELECT on all three of these objects: the table outbox, the table outbox_copies and the
--- sequence outbox_separator. PUBLIC and the owner are never returned.
+-- returned if it has been granted SELECT on all three of these objects: the table outbox, its sequence, and the table
+-- outbox_held. PUBLIC and the owner are never returned.
 --
--- There are two reasons why these grants are a sufficient test:
---
--- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
--- - outbox_copies holds copies of events for recovery, and so contains the payloads of every outbox. So if a role may read
---   outbox_copies, outbox_allow_dump can safely let that role read a new outbox too.
+-- None of our roles has all three grants. And outbox_held can contain the payloads of every outbox, so a role that may read
+-- it can safely be allowed to read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT grantee::regrole FROM pg_class, aclexplode(relacl)
   WHERE oid IN (
-      $name$outbox_home.outbox$name$::regclass, $name$outbox_home.outbox_copies$name$::regclass,
-      $name$outbox_home.outbox_separator$name$::regclass)
+      $name$outbox_home.outbox$name$::regclass, $name$outbox_home.outbox_held$name$::regclass,
+      pg_get_serial_sequence($name$outbox_home.outbox$name$, 'position')::regclass)
     AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner)
   GROUP BY grantee HAVING count(DISTINCT oid) = 3
 $function$;

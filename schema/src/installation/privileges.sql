@@ -2,9 +2,8 @@
 -- into the installation script and into each migration that adds objects. In each copy, new_names is filled with the names
 -- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has three steps:
 --
--- 1. It gives each new object to the owner of the installation's functions. It also revokes the privileges of PUBLIC, with
---    two exceptions. The objects in keeps_default_privileges keep their privileges. And PUBLIC may execute
---    outbox_check_event, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
+-- 1. It gives each new object to the owner of the installation's functions. It also revokes the privileges of PUBLIC. Only
+--    outbox_check_event stays open to PUBLIC, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
 -- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
 -- 3. It grants the new routines to the roles of existing relays, monitors and scheduled jobs. Normally, the script
 --    admin/1_roles.sql grants these privileges, but the programs must keep working until an administrator reruns that
@@ -17,9 +16,8 @@ DECLARE
   routines_by_role CONSTANT jsonb := :routines_by_role;
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{
-    "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
+    "relay": "outbox_cdc_check", "poller": "outbox_polling_register",
     "housekeeper": "outbox_cleanup", "monitor": "outbox_read_status"}';
-  keeps_default_privileges CONSTANT name[] := '{outbox_marks, outbox_partition_ends}';
   owner regrole;
   object record;
 BEGIN
@@ -31,7 +29,7 @@ BEGIN
   LOOP
     IF object.name = 'outbox_check_event' THEN -- whoever changes a row calls it
       EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
-    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+    ELSE
       EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
     END IF;
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);

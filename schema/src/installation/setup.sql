@@ -21,9 +21,9 @@ SELECT outbox_merge_constraints();
 
 -- Sets vacuum_truncate = off on the tables whose rows are deleted or replaced in normal operation. When vacuum truncates
 -- the empty pages at the end of a table, it takes an exclusive lock, and a standby cancels queries to replay that lock.
--- outbox_fallback and outbox_held are left out on purpose. Queries skip each of those two tables while it has no pages. An
--- emptied table loses its pages only if vacuum may truncate it.
+-- outbox_held is left out on purpose. Queries skip that table while it has no pages, and an emptied table loses its pages
+-- only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
-  'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
-  'outbox_slots', 'outbox_reads', 'outbox_marks', 'outbox_relay_topics', 'outbox_spills', 'outbox_baselines', 'outbox_unsettled']) AS kept;
+  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
+  'outbox_baselines', 'outbox_unsettled']) AS kept;

@@ -2,8 +2,7 @@
 -- calls this procedure. The procedure raises a warning for each expired partition that it keeps.
 --
 -- - keep is the retention period. A partition expires that long after its upper bound.
--- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
---   has a polling relay.
+-- - slots is ignored, because the relay marks each row that Kafka has. Scheduled jobs still pass it.
 -- - attempts limits how often the procedure tries to drop a partition while other transactions are using the outbox. The
 --   limit is a total for all partitions, but each partition gets at least one attempt. The procedure commits before it
 --   sleeps between attempts, so it holds no lock while it sleeps.
@@ -24,15 +23,12 @@ BEGIN
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = pg_catalog.format('Partitions of %s: expected 1 or more attempts, found %s.', outbox, coalesce(attempts::text, 'NULL'));
   END IF;
-  COMMIT;
-  SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-  PERFORM outbox_home.outbox_note_partition_ends(outbox);
 
   FOR nr IN 1 .. pg_catalog.cardinality(expired) LOOP
     LOOP
       COMMIT;
       SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr], slots);
+      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr]);
       COMMIT;
       attempts_left := attempts_left - 1;
       EXIT WHEN attempt.kept_because IS NULL OR NOT attempt.try_again OR attempts_left < 1;
@@ -48,47 +44,10 @@ END
 $procedure$;
 
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
-  'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
+  'Drops the partitions that ended at least `keep` ago and hold only published rows. `slots` is ignored. A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
--- Records the current end of the WAL in outbox_partition_ends for each partition that is complete and has no entry there
--- yet. A partition is complete if its period has ended and no open transaction can add a row to it. A slot that has
--- confirmed the recorded LSN has therefore confirmed all rows of the partition. outbox_drop_partitions calls this function
--- before it drops anything.
---
--- The function first deletes the outdated entries. An entry is outdated if its table is not a partition any more, or if the
--- partition's upper bound has changed. It is also outdated if it was recorded under another system identifier or timeline
--- (the column cluster), as after a restore or a failover.
-CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  ended record;
-BEGIN
-  DELETE FROM outbox_home.outbox_partition_ends AS note
-  WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = note.partition AND relispartition)
-     OR EXISTS (
-       SELECT FROM outbox_home.outbox_partitions(outbox) AS found
-       WHERE found.partition = note.partition AND (found.ends, outbox_home.outbox_cluster()) IS DISTINCT FROM (note.ends, note.cluster));
-
-  FOR ended IN
-    SELECT found.partition, found.ends FROM outbox_home.outbox_partitions(outbox) AS found
-    WHERE found.ends <= now()
-      AND NOT EXISTS (SELECT FROM outbox_home.outbox_partition_ends AS note WHERE note.partition = found.partition)
-  LOOP
-    IF outbox_home.outbox_partition_open_because(ended.partition, ended.ends) IS NULL THEN
-      INSERT INTO outbox_home.outbox_partition_ends (partition, ends, cluster, lsn)
-      VALUES (ended.partition, ended.ends, outbox_home.outbox_cluster(), outbox_home.outbox_wal_end())
-      ON CONFLICT DO NOTHING;
-    END IF;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
-
--- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it, and passes the
--- slots that must have confirmed the partition's rows. The result kept_because says why the partition was kept, and is NULL
+-- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it.
+-- The result kept_because says why the partition was kept, and is NULL
 -- if it was dropped. The result try_again says whether another attempt could succeed soon.
 --
 -- Dropping a partition needs an exclusive lock on the outbox, and all writers queue behind a request for that lock. The
@@ -103,7 +62,7 @@ COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop
 -- 4. Once it has both locks, nobody can write to the partition any more. It repeats the check of step 1, and drops the
 --    partition if there is no reason to keep it.
 CREATE FUNCTION outbox_drop_partition(
-  outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
+  outbox regclass, candidate regclass, OUT kept_because text, OUT try_again boolean
 )
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -122,7 +81,7 @@ BEGIN
     kept_because := 'another outbox_drop_partitions is running';
     RETURN;
   END IF;
-  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots);
+  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate);
   IF kept_because IS NOT NULL THEN
     try_again := false;
     RETURN;
@@ -152,10 +111,9 @@ BEGIN
       RETURN;
     END IF;
     EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', candidate);
-    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots); -- nobody writes any more
+    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate); -- nobody writes any more
     IF kept_because IS NULL THEN
       EXECUTE format('DROP TABLE %s', candidate);
-      DELETE FROM outbox_home.outbox_partition_ends WHERE partition = candidate;
     END IF;
     try_again := false;
   EXCEPTION
@@ -168,4 +126,4 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
+COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass) IS 'Part of outbox_drop_partitions.';

@@ -2,9 +2,8 @@
 -- "ends", lies at least the retention period "keep" in the past. The procedure outbox_drop_partitions calls this function
 -- to find the partitions to drop. Operators can call it to see what that procedure would do.
 --
--- "slots" names the slots that must have confirmed all rows of a partition before the partition may be dropped. It is an
--- empty array for a polled outbox. The result column kept_because says why a partition must not be dropped yet, and is NULL
--- if the partition may be dropped.
+-- "slots" is ignored. The result column kept_because says why a partition must not be dropped yet, and is NULL if the
+-- partition may be dropped.
 CREATE FUNCTION outbox_expired_partitions(
   outbox regclass, keep interval, slots name[],
   OUT partition regclass, OUT ends timestamptz, OUT kept_because text
@@ -20,15 +19,8 @@ BEGIN
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = format('Partitions of %s: expected a retention period of 0 or more, found %s.', outbox, coalesce(keep::text, 'NULL'));
   END IF;
-  IF slots IS NULL OR array_position(slots, NULL) IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'invalid_parameter_value',
-      MESSAGE = format('Partitions of %s: expected the names of all slots that must have confirmed them, found NULL.', outbox),
-      HINT = 'Give ''{outbox}'', or ''{}'' if no relay reads this outbox through a slot.';
-  END IF;
-
   RETURN QUERY
-  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition, slots)
+  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition)
   FROM outbox_home.outbox_partitions(outbox)
   WHERE ends + keep <= now();
 END

@@ -35,4 +35,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_settle(text, text, bigint[], uuid[], bigint[]) IS
-  'Private: marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
+  'Private: deletes or marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';

@@ -9,7 +9,8 @@ AS $function$
   FROM CAST($name$outbox_home.outbox_heartbeat$name$ AS regclass) AS heartbeat,
        outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text) AS fault
   WHERE fault IN ('slot_missing', 'slot_invalidated', 'slot_undecodable') AND outbox_home.outbox_is_published(heartbeat, publication)
-    AND EXISTS (SELECT FROM outbox_home.outbox_healed_by(slot, publication) WHERE outbox_home.outbox_is_published(outbox, publication))
+    AND EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS served
+                WHERE outbox_home.outbox_is_published(served.outbox, outbox_cdc_slot_fault.publication))
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_slot_fault(text, text) IS 'Private: why OutboxCdcSource may create its slot again, or NULL.';

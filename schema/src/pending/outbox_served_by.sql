@@ -1,7 +1,7 @@
 -- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
--- owner, because the table's triggers run with that role's privileges. A new outbox is listed before the connector has
--- registered for it, because the slot already delivers its rows. During a switch of relays, the polling relay marks the rows.
+-- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
+-- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE sql STABLE
@@ -10,7 +10,8 @@ AS $function$
   SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
-  WHERE slot_name = slot AND shard.relay IN ('cdc', 'unknown') AND pg_has_role(relowner, 'USAGE')
+  WHERE slot_name = slot AND pg_has_role(relowner, 'USAGE')
+    AND (shard.relay IN ('cdc', 'switching') OR shard.relay = 'unknown' AND outbox_home.outbox_is_published(outbox_table, publication_name))
   ORDER BY outbox_table
 $function$;
 

@@ -1,6 +1,6 @@
--- Settles the rows of delivered events, which means that it marks them as published. "positions" and "ids" are parallel
--- arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A row that cannot be
--- marked is recorded in outbox_unsettled.
+-- Settles the rows of delivered events: it deletes the transient rows, and marks the others as published. "positions" and
+-- "ids" are parallel arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A
+-- row that cannot be settled is recorded in outbox_unsettled.
 CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11,14 +11,15 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_settle_rows(regclass, bigint[], uuid[]) IS
-  'Private: marks the given pending rows as published, and records those that stay pending.';
+  'Private: deletes or marks the given pending rows, and records those that stay pending.';
 
--- Marks the given rows as published, and returns those that stay pending, with the reason. It leaves out the rows of held
+-- Deletes or marks the given rows, and returns those that stay pending, with the reason. It leaves out the rows of held
 -- events, because those events have not reached Kafka.
 --
--- The function first looks for the rows, and runs the UPDATE only if it has found one. An UPDATE would run the user's
--- statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has only the
--- SQLSTATE, because a trigger's message could quote a payload.
+-- Usually all rows are transient and free, so the function first tries a plain DELETE if the first row is transient. For
+-- the remaining rows, it runs a DELETE or UPDATE only if it has found a row of that kind. Such a statement would run the
+-- user's statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has
+-- only the SQLSTATE, because a trigger's message could quote a payload.
 --
 -- The connector makes deferred triggers immediate before its call. This function must not do that, because the caller's own
 -- deferred triggers would then run with the owner's privileges.
@@ -31,28 +32,47 @@ SET jit = off
 AS $function$
 DECLARE
   -- IS TRUE keeps the planner from choosing a join, whose plan could read all pending rows.
-  is_given CONSTANT text :=
-    'published_at IS NULL AND position = ANY ($1) AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
+  has_key CONSTANT text := '((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
+  is_given CONSTANT text := 'published_at IS NULL AND position = ANY ($1) AND ' || has_key
+    || CASE WHEN pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN ' AND NOT ' || outbox_home.outbox_held_condition(outbox) ELSE '' END;
   find CONSTANT text := format(
-    'SELECT array_agg(position), array_agg(id) FROM %s AS event WHERE %s AND NOT %s',
-    outbox, is_given, outbox_home.outbox_held_condition(outbox));
+    'SELECT array_agg(position), array_agg(id), bool_or(transient), bool_or(transient IS NOT TRUE) FROM %s AS event WHERE %s', outbox, is_given);
+  is_free CONSTANT text := format(
+    'published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %s AS event WHERE %s FOR NO KEY UPDATE SKIP LOCKED)) AND %s',
+    outbox, is_given, has_key);
+  has_transient boolean;
+  has_retained boolean;
+  deleted bigint;
 BEGIN
   BEGIN
-    EXECUTE find INTO positions, ids USING positions, ids;
+    EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
+    IF has_transient THEN
+      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
+      GET DIAGNOSTICS deleted = ROW_COUNT;
+      IF deleted = cardinality(ids) THEN
+        RETURN;
+      END IF;
+    END IF;
+  EXCEPTION WHEN OTHERS THEN
+    NULL; -- The following statements skip locked rows, and report any other error.
+  END;
+  BEGIN
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     IF positions IS NULL THEN
       RETURN;
     END IF;
-    PERFORM set_config('outbox.marking', 'on', true);
-    EXECUTE format(
-      'UPDATE %1$s SET published_at = clock_timestamp()
-       WHERE published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %1$s WHERE %2$s FOR NO KEY UPDATE SKIP LOCKED))
-         AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox, is_given)
-    USING positions, ids;
-    PERFORM set_config('outbox.marking', '', true);
-    EXECUTE find INTO positions, ids USING positions, ids;
+    IF has_transient THEN
+      EXECUTE format('DELETE FROM %s WHERE transient AND %s', outbox, is_free) USING positions, ids;
+    END IF;
+    IF has_retained THEN
+      PERFORM set_config('outbox.marking', 'on', true);
+      EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
+      PERFORM set_config('outbox.marking', '', true);
+    END IF;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
-    reason := format('marking them has failed with SQLSTATE %s', SQLSTATE);
+    reason := format('deleting or marking them has failed with SQLSTATE %s', SQLSTATE);
   END;
   RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
 END

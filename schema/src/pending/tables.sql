@@ -5,10 +5,8 @@
 --   come from the table.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
--- - The columns history_* are set while rows remain that the slot delivered before the relay began to settle rows. Those
---   rows lie after history_after, up to history_until. history_writers lists the transactions that could still commit such
---   a row. When they have ended, history_lsn gets the end of the WAL. Once the relay has confirmed that LSN, each of these
---   rows has been delivered or is held, and outbox_cdc_tidy marks it.
+--
+-- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
   slot_name         text     NOT NULL,
   outbox_table      regclass NOT NULL,
@@ -16,11 +14,7 @@ CREATE TABLE outbox_baselines (
   system_identifier bigint   NOT NULL,
   publication_entry text,
   confirmed_lsn     pg_lsn,
-  history_after     bigint,
-  history_until     bigint,
-  history_writers   text[],
-  history_lsn       pg_lsn,
-  PRIMARY KEY (slot_name, outbox_table)
+  CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
 COMMENT ON TABLE outbox_baselines IS

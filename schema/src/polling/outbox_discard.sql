@@ -12,8 +12,8 @@
 -- The function takes these steps:
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
---    relay uses. A transient event has no row in the outbox, so the event is then gone.
--- 2. It marks the events that do have a row in the outbox as published. For held events, outbox_resolve_held does that.
+--    relay uses.
+-- 2. It marks the events' rows as published. For held events, outbox_resolve_held does that, and deletes a transient row.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.

@@ -6,8 +6,7 @@
 -- time. And a notifying transaction cannot run PREPARE TRANSACTION.
 --
 -- The trigger should therefore exist only on an outbox that the polling relay reads. The CDC relay needs no notifications,
--- but the trigger would still fire for every insert. That includes the insert of a transient event, whose row is deleted
--- again at once.
+-- but the trigger would still fire for every insert.
 --
 -- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
 -- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1

@@ -1,6 +1,6 @@
 -- Creates an outbox table with its write functions, adds it to outbox_registry, and returns the table. For an outbox that
 -- is already registered, it changes the slot, the publication or the number of shards. Administrators call it, as do
--- functions such as outbox_create_partitioned and outbox_change_shards. It does not create the slot or the publication.
+-- functions such as outbox_create_partitioned. It does not create the slot or the publication.
 --
 -- 1. It takes an advisory lock. Without the lock, two concurrent calls would both find no table, and both would try to
 --    create it.
@@ -10,14 +10,8 @@
 -- 4. It inserts or updates the registry's row.
 -- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
 --
--- A connector records in the registry whether it reads logical decoding messages. After a change of the slot, the
--- publication or the number of shards, no connector has registered for the new values yet. It is then unknown whether such
--- messages will be read. Step 4 therefore also makes these changes to the registry's row:
---
--- - If "relay" is "cdc", it becomes "unknown".
--- - messages_until becomes a time at most one day ahead. The write functions write logical decoding messages only while
---   that column is infinity, so they stop writing them. Open transactions can still commit messages, and the relay accepts
---   the messages that are committed up to the stored time.
+-- After a change of the slot, the publication or the number of shards, the pending rows come from the table, so no event
+-- stays behind in the former slot. Held events belong to their slot, however, so the function refuses while there are any.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -45,12 +39,20 @@ BEGIN
     INSERT INTO outbox_home.outbox_registry (outbox_table, slot_name, publication_name, shards)
     VALUES (outbox, slot_name, publication_name, shards);
   ELSIF (slot_name, publication_name, shards) <> (registered.slot_name, registered.publication_name, registered.shards) THEN
-    -- The connector of the new slot has not said yet whether it reads messages.
+    IF (slot_name, shards) <> (registered.slot_name, registered.shards) AND EXISTS (
+      SELECT FROM outbox_home.outbox_held AS held JOIN outbox_home.outbox_shards AS shard USING (outbox_table, slot_name)
+      WHERE outbox_table = outbox)
+    THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('%s has held events, which the connector of another slot would not send. Nothing was changed.', outbox),
+        HINT = 'Let the connector deliver them, and retry or discard parked ones (docs/operations/undeliverable-events.md).';
+    END IF;
     UPDATE outbox_home.outbox_registry AS entry
-    SET slot_name = slot_name, publication_name = publication_name, shards = shards, publication_entry = NULL,
-        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now(),
-        messages_until = least(entry.messages_until, now() + interval '1 day')
+    SET slot_name = slot_name, publication_name = publication_name, shards = shards,
+        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
     WHERE entry.outbox_table = outbox;
+    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
   IF registered IS NULL THEN
@@ -61,7 +63,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
-  'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
+  'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It refuses to change the slot or the shards while events are held.';
 
 -- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
 -- outbox_create calls it.

@@ -4,17 +4,6 @@
 -- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
--- - messages_until is the latest commit time of a logical decoding message that the relay accepts. The value is infinity
---   while the relay is configured to read such messages. The write function <table>_emit writes messages only while the
---   value is infinity. When the relay is no longer configured to read messages, open transactions can still commit some.
---   The column then gets a finite time, which is the deadline for those commits.
--- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
---   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
---   returns a different value, a publication has been changed.
--- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
---   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
---   In between, writers keep every row in the outbox table, and flag it with an entry in outbox_fallback. The next relay
---   reads the flagged rows from the outbox table.
 -- - possible_gap and possible_gap_at are the reason and the time of the latest warning that events may have been lost.
 -- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
 --   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
@@ -33,9 +22,6 @@ CREATE TABLE outbox_registry (
   shards              integer     NOT NULL,
   relay               text        NOT NULL DEFAULT 'unknown',
   relay_since         timestamptz NOT NULL DEFAULT now(),
-  messages_until      timestamptz NOT NULL DEFAULT '-infinity',
-  publication_entry   text,
-  retired_after       bigint,
   possible_gap        text,
   possible_gap_at     timestamptz,
   adopted_publication text,
@@ -54,12 +40,6 @@ COMMENT ON TABLE outbox_registry IS
   'One row per outbox. Change it with outbox_create and outbox_set_relay, which regenerate the write functions.';
 COMMENT ON COLUMN outbox_registry.relay IS
   'cdc or polling once such a connector has registered, switching once both have, otherwise unknown.';
-COMMENT ON COLUMN outbox_registry.messages_until IS
-  'infinity while the relay reads logical decoding messages, so that <table>_emit writes them. Otherwise the latest commit time of a message that the relay still accepts.';
-COMMENT ON COLUMN outbox_registry.publication_entry IS
-  'Private: outbox_publication_entry at the CDC relay''s last check.';
-COMMENT ON COLUMN outbox_registry.retired_after IS
-  'Private: set from recovery/retire_slot.sql until admin/3_slot.sql, while writers keep and flag every row. The last position before that.';
 COMMENT ON COLUMN outbox_registry.possible_gap IS
   'The latest reason why events may have been skipped. outbox_clear_gap resets it.';
 COMMENT ON COLUMN outbox_registry.adopted_publication IS

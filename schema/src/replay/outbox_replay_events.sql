@@ -3,10 +3,8 @@
 -- is false if the event is so large that the outbox's size limit leaves no room for those headers.
 --
 -- The function leaves out these rows:
--- - Rows that the relay has yet to send from the table. Under polling, these are all unpublished rows. Under CDC, they are
---   the fallback rows, which are listed in outbox_fallback because the relay cannot rely on the slot to deliver them.
--- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
---   row. Such a copy has the header __outbox.eventId.
+-- - Pending rows, which the relay has yet to send.
+-- - Copies that an earlier replay has made. Such a copy has the header __outbox.eventId.
 -- - Events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
@@ -22,13 +20,12 @@ BEGIN
      WHERE ($1 IS NULL OR id = ANY ($1)) AND ($2 IS NULL OR aggregate_type = $2) AND ($3 IS NULL OR aggregate_id = $3)
        AND ($4 IS NULL OR event_type = $4) AND ($5 IS NULL OR created_at >= $5) AND ($6 IS NULL OR created_at < $6)
        AND NOT headers ? ''__outbox.eventId''
-       AND (published_at IS NOT NULL OR $7 AND NOT EXISTS (
-         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))
-       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($8, event.id)))',
-    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_discarded$name$)
-  USING ids, aggregate_type, aggregate_id, event_type, since, until, (outbox_home.outbox_entry(outbox)).relay <> 'polling', outbox;
+       AND published_at IS NOT NULL
+       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($7, event.id)))',
+    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_discarded$name$)
+  USING ids, aggregate_type, aggregate_id, event_type, since, until, outbox;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass) IS
-  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, under polling all unpublished rows, and discarded events unless `ids` names them.';
+  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits pending rows, and discarded events unless `ids` names them.';

@@ -21,7 +21,12 @@ DECLARE
   queued bigint;
   too_large text;
 BEGIN
-  PERFORM outbox_home.outbox_replay_check(outbox);
+  IF outbox_home.outbox_entry(outbox) IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('Cannot replay events of %s, because it is not a registered outbox.', outbox),
+      HINT = 'outbox_status lists the registered ones.';
+  END IF;
   IF for_consumer !~ '^\S(.*\S)?$' OR length(for_consumer) > 200 THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
@@ -46,7 +51,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'program_limit_exceeded',
       MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
-      HINT = 'Leave it out of the selection, and set its published_at to NULL to send it without them.';
+      HINT = 'Leave it out of the selection, or shorten its headers.';
   END IF;
   UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
   RETURN replay;

@@ -6,11 +6,9 @@
 -- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
 --    publish them.
--- 3. It hands the events to the relay, by inserting them into the outbox again. Each event gets the header outboxReplayId.
+-- 3. It hands the events to the relay, by inserting copies of them. Each event gets the header outboxReplayId.
 --    If the replay is for one consumer, each event also gets the header outboxReplayFor.
--- 4. It checks that a replay is still possible, and fails if it is not. The check comes after step 3, because the slot can
---    be lost while that step inserts large rows.
--- 5. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
+-- 4. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -39,14 +37,7 @@ BEGIN
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
   added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
-  -- A relay that heals would take a reinserted row for one that it has already read from the table.
-  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' OR current_setting('outbox.test_healing', true) = 'on' THEN
-    handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
-  ELSE
-    handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);
-  END IF;
-  -- Afterwards, because the slot can be lost while large rows are written.
-  PERFORM outbox_home.outbox_replay_check(outbox);
+  handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
 
   UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
   UPDATE outbox_home.outbox_replays SET state = 'completed', ended_at = clock_timestamp()
@@ -58,13 +49,12 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Replays rows for the polling relay by inserting unpublished copies of them, and returns the number of copies.
+-- Replays rows by inserting pending copies of them, and returns the number of copies.
 -- outbox_replay_step calls it. "ids" and "times" hold the ID and the created_at of each row, and "added" holds the headers
 -- to add.
 --
--- A replay for the CDC relay needs no copies. In one transaction, it deletes the rows, reinserts them with the added
--- headers, and restores their original headers. The CDC relay then reads the inserts from the WAL. That method would not
--- work for the polling relay, which reads only committed rows and would see no change.
+-- The CDC relay deletes a copy after its delivery, and the polling relay marks it. Reinserting the original row instead
+-- would not work, because the acknowledgment of its first delivery could settle it.
 --
 -- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
 -- counter. Such consecutive IDs are cheaper to generate and to index than random IDs.
@@ -88,20 +78,20 @@ DECLARE
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
-    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at');
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient');
   -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
   EXECUTE format(
-    $sql$INSERT INTO %1$s (%2$s, id, headers)
-     SELECT %2$s, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
+    $sql$INSERT INTO %1$s (%2$s, transient, id, headers)
+     SELECT %2$s, $5, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
             jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
               '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
      FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
      ORDER BY outbox_number$sql$, outbox, columns)
-  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28);
+  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28), nullif((outbox_home.outbox_entry(outbox)).relay <> 'polling', false);
   GET DIAGNOSTICS copied = ROW_COUNT;
   RETURN copied;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with time zone[], jsonb) IS
-  'Private: replays rows under polling.';
+  'Private: replays rows by inserting copies of them.';

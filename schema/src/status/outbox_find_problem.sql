@@ -2,15 +2,15 @@
 -- shows the result, and the relays log the message. The function checks, in this order:
 --
 -- 1. The outbox's adopted tables, which are application tables whose new rows a trigger forwards to the outbox.
--- 2. The state in the registry. It is a problem if a switch between relays is unfinished, if a polled outbox still has a
---    slot, or if the slot has been retired (given up on purpose).
+-- 2. The state in the registry. It is a problem if a switch between relays is unfinished, or if a polled outbox still has
+--    a slot.
 -- 3. The slot and the publication of each shard. This takes two calls. First, outbox_slot_check returns a problem's code.
 --    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
 -- 4. Whether the CDC relay's publications include the heartbeat table.
--- 5. Whether the CDC relay has been unable to mark a delivered row for more than a minute.
--- 6. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
+-- 5. Whether the CDC relay has been unable to settle a delivered row for more than a minute.
+-- 6. Whether rows have waited for ten minutes although no relay has registered.
 --
 -- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
 -- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
@@ -23,7 +23,6 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
-  examined record;
   unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
@@ -31,20 +30,16 @@ BEGIN
     RETURN;
   ELSIF entry.relay = 'switching' THEN
     code := 'relay_switching';
-    message := format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
+    message := format('%s is switching between relays. Stop one of them, and end the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
     RETURN;
   ELSIF entry.relay = 'polling' THEN
     SELECT 'polled_with_slot',
-           format('%s is polled, but slot "%s" still retains WAL for it, and may hold events that polling cannot see. Follow docs/operations/switching-relays.md.', outbox, slot_name)
+           format('%s is polled, but slot "%s" still retains WAL for it. Run outboxctl drop-slot (docs/operations/switching-relays.md).', outbox, slot_name)
     INTO code, message
     FROM outbox_home.outbox_shards AS shard
     WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
       AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
     LIMIT 1;
-    RETURN;
-  ELSIF entry.retired_after IS NOT NULL THEN
-    code := 'slot_retired';
-    message := format('Events of %s stay in the table, because its slot has been retired. Run admin/2_publication.sql and admin/3_slot.sql for it to resume CDC.', outbox);
     RETURN;
   END IF;
 
@@ -57,25 +52,24 @@ BEGIN
     -- The migrations always create table outbox, also where only other outboxes are used.
     EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
     IF is_used OR entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN
-      message := format('Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle);
+      message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
     SELECT FROM outbox_home.outbox_shards
     WHERE outbox_table = outbox AND NOT outbox_home.outbox_is_published($name$outbox_home.outbox_heartbeat$name$::regclass, publication_name))
   THEN
     code := 'heartbeat_unpublished';
-    message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+    message := format('The connector of %s cannot use its slot, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
-      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
+      'Rows of %s stay pending although Kafka has their events, because %s. The connector does not send them again, and keeps trying to delete or mark them. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
       outbox, unsettled.reason);
-  ELSE
-    code := 'rows_missed';
-    SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);
-    message := CASE WHEN examined.missed > 0 THEN format(
-      '%s has %s%s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).',
-      outbox, CASE WHEN NOT examined.is_finished THEN 'at least ' END, examined.missed) END;
+  ELSIF entry.relay = 'unknown' AND (outbox_home.outbox_polled_until(outbox)).oldest < now() - interval '10 minutes' THEN
+    code := 'relay_unknown';
+    message := format(
+      'Rows of %s are pending, but no relay has registered. Start OutboxCdcSource. If Debezium''s PostgresConnector reads the slot, it deletes no rows, so replace it with outboxctl install.',
+      outbox);
   END IF;
   code := CASE WHEN message IS NOT NULL THEN code END;
 END

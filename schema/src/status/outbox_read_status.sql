@@ -1,24 +1,22 @@
 -- Computes the rows of the view outbox_status, one for each registered outbox. The comments on that view describe the
 -- columns. For each outbox, the function does the following:
 --
--- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
---    rows, which are events that stay in the outbox table because the slot cannot deliver them.
--- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. For a polled outbox, it
---    also finds the oldest unpublished row that is not parked. The age of that row shows whether the relay is late.
--- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
---    events.
--- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, are waiting behind a parked
---    event or for their topic, or have been moved out of the slot by outboxctl spill.
--- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
+-- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the pending
+--    rows.
+-- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. Unless the CDC relay has
+--    registered, it also finds the oldest pending row that is not parked. Its age shows whether the relay is late.
+-- 3. For the CDC relay, it uses the heartbeats to find the time up to which the slowest shard has delivered events.
+-- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, or are waiting behind a parked
+--    event or for their topic.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
 -- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
 -- could then report the same event as late.
 --
--- Steps 2 to 4 store the times that they find in the following two variables. Both variables ignore the fallback rows.
+-- Steps 2 to 4 store the times that they find in two variables:
 -- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
 -- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -29,25 +27,23 @@ DECLARE
   waiting_since timestamptz;
   relayed_until timestamptz;
   last_beat timestamptz;
-  oldest_fallback timestamptz;
-  skip text;
+  first_pending timestamptz;
   held record;
 BEGIN
   FOR entry IN
     SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
   LOOP
-    SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
-    INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
-    unfinished_check := NULL;
+    SELECT NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
+    INTO waiting_since, relayed_until, last_beat, pending_rows, table_bytes, parked_events, parked_event_id, parked_reason;
+
     IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
       problem_code := 'not_owned';
       problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
     ELSE
       SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
-      IF problem IS NULL AND entry.relay <> 'polling' AND NOT (outbox_home.outbox_check_missed(entry.outbox_table, false)).is_finished THEN
-        unfinished_check := 'rows_missed';
-      END IF;
-      SELECT * INTO fallback_rows, oldest_fallback FROM outbox_home.outbox_count_fallback(entry.outbox_table, entry.shards);
+      pending_rows := outbox_home.outbox_count_pending(entry.outbox_table);
+      table_bytes := outbox_home.outbox_table_bytes(entry.outbox_table);
+
       parked := outbox_home.outbox_parked_table(entry.outbox_table);
       IF parked IS NOT NULL THEN
         -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
@@ -57,17 +53,17 @@ BEGIN
              FROM %s WHERE state = ''parked'') AS parked (events, event_id, reason)
            LEFT JOIN %s($1) ON $2', parked, $name$outbox_home.outbox_polled_until$name$)
         INTO parked_events, parked_event_id, parked_reason, waiting_since, relayed_until
-        USING entry.outbox_table, entry.relay = 'polling';
-      ELSIF entry.relay = 'polling' THEN
+        USING entry.outbox_table, entry.relay IN ('polling', 'unknown');
+      ELSIF entry.relay IN ('polling', 'unknown') THEN
         SELECT * INTO waiting_since, relayed_until FROM outbox_home.outbox_polled_until(entry.outbox_table);
       END IF;
     END IF;
 
     IF entry.relay <> 'polling' THEN
+      first_pending := nullif(waiting_since, 'infinity');
       SELECT CASE WHEN count(read_until) = count(*) THEN min(read_until) END,
-             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END,
-             min(outbox_home.outbox_slot_skip(slot_name))
-      INTO relayed_until, last_beat, skip
+             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END
+      INTO relayed_until, last_beat
       FROM outbox_home.outbox_shards AS shard,
       LATERAL (
         SELECT min(beat_at), max(beat_at), max(acknowledged)
@@ -77,14 +73,14 @@ BEGIN
         greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
         CASE WHEN entry.relay <> 'unknown' AND entry.relay_since <= clock_timestamp() THEN entry.relay_since END)) AS progress (read_until)
       WHERE shard.outbox_table = entry.outbox_table;
-      waiting_since := relayed_until;
+      waiting_since := least(relayed_until, first_pending);
     END IF;
 
     SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
            outbox_home.outbox_count_held(entry.outbox_table, '{parked}'::text[]) AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
+    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
     IF held.since IS NOT NULL THEN
       waiting_since := least(waiting_since, held.since);
       relayed_until := least(relayed_until, held.sendable_since);
@@ -101,20 +97,13 @@ BEGIN
     slot_name := entry.slot_name;
     publication_name := entry.publication_name;
     shards := entry.shards;
-    messages := entry.messages_until = 'infinity';
     slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
     relay_delay := outbox_home.outbox_age(relayed_until);
     heartbeat_age := outbox_home.outbox_age(last_beat);
-    fallback_age := outbox_home.outbox_age(oldest_fallback);
-    max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
-    possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
-    possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
-      SELECT format('; this affects every transaction that was open in that period (between %s and %s)',
-                    to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
-      FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
-      LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
-      WHERE outbox_table = entry.outbox_table), '');
-    fallback_rows_estimated := coalesce(fallback_rows > 10000, false);
+    fallback_rows := 0;
+    max_event_age := outbox_home.outbox_age(waiting_since);
+    possible_gap := entry.possible_gap;
+    possible_gap_at := entry.possible_gap_at;
     parked_events_estimated := held.parked > 10000;
     publish_errors := entry.publish_errors;
     last_publish_error := entry.publish_error;

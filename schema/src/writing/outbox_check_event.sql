@@ -9,7 +9,7 @@
 -- switch a rule off, by dropping or replacing its placeholder.
 --
 -- The function takes these steps:
--- 1. It skips the checks if an update only "marks" the row as published. To mark a row, housekeeping and polling relays
+-- 1. It skips the checks if an update only "marks" the row as published. To mark a row, the relays
 --    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
 --    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
 --    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that

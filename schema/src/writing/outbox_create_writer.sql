@@ -15,8 +15,7 @@
 --    belongs to a role other than the table's owner. A write function runs with its owner's privileges, and CREATE OR
 --    REPLACE would not change that owner.
 -- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns, so callers can
---    pass them by name. <table>_emit also depends on these names: its body contains copies of the table's constraint
---    conditions, and the column names in those conditions then refer to the parameters.
+--    pass them by name.
 -- 3. Return if the existing function would not change. This avoids needless DDL, because a relay also runs this code, and a
 --    PostgreSQL event trigger may refuse DDL from the relay's role.
 -- 4. Create or replace the function. An existing function keeps its privileges. A new function gets the same owner as the
@@ -56,7 +55,7 @@ BEGIN
 
   IF is_row_form THEN
     signature := name || '(text, text, text, jsonb, jsonb, uuid)';
-    -- They are named as the columns, so that they can be given by name, and the table's constraints can refer to them.
+    -- They are named as the columns, so that they can be given by name.
     parameters := $sql$aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$;
     result := element_type::text;
     body := outbox_home.outbox_template_row_form(entry, parts, statements);

@@ -1,14 +1,13 @@
 -- Generates the write functions of an outbox again, and returns the number of outboxes that it has processed. The source of
--- the write functions depends on the registry, the table's constraints and the server's version. Functions that change the
+-- the write functions depends on the registry and on the table's constraints. Functions that change the
 -- relay or other settings of an outbox therefore call this function, and so do migrations. Users call it after changing a
--- constraint, or after a major upgrade of PostgreSQL.
+-- constraint.
 --
 -- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
 -- privileges the caller lacks.
 --
--- The function first deletes the registry entries of dropped tables, together with their rows in outbox_copies,
--- outbox_copy_times and outbox_fallback. These rows identify a table by its OID. PostgreSQL could reuse that OID for a new
--- table, to which the rows would then seem to belong.
+-- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
+-- outbox_unsettled. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -28,10 +27,8 @@ BEGIN
   WITH dropped AS (
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
-  copies AS (DELETE FROM outbox_home.outbox_copies WHERE outbox_table = ANY (ARRAY(SELECT outbox_table FROM dropped))),
-  times AS (DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table IN (SELECT outbox_table FROM dropped))
-  DELETE FROM outbox_home.outbox_fallback WHERE outbox_table IN (SELECT outbox_table FROM dropped);
-
+  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped))
+  DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN
     SELECT * FROM outbox_home.outbox_registry
     WHERE outbox_table = outbox OR outbox IS NULL AND outbox_home.outbox_is_outbox(outbox_table)
@@ -49,4 +46,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_regenerate(regclass) IS
-  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after a major upgrade of PostgreSQL and after changing the constraints of an outbox. Returns the number of outboxes.';
+  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after changing the constraints of an outbox. Returns the number of outboxes.';

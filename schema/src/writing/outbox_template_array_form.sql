@@ -25,13 +25,11 @@
 --
 -- The generated body takes these steps:
 --
--- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
---    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
--- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
--- 3. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
+-- 1. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
+-- 2. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
 --    the header __connect.outbox.topic, so that the header is not stored.
--- 4. It runs refuse_binary.
--- 5. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+-- 3. It runs refuse_binary.
+-- 4. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
 --
 -- outboxctl and admin/1_roles.sql find the installation of an outbox by searching the source of its write functions for the
@@ -71,14 +69,6 @@ $template$::text, parts);
   RETURN outbox_home.outbox_fill($template$
 #variable_conflict use_column
 BEGIN
-  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-  IF current_setting('transaction_read_only') = 'on' THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'read_only_sql_transaction',
-      MESSAGE = concat('cannot execute ', {{function_literal}}, ' in a read-only transaction'),
-      HINT = 'Use the primary, and a transaction that may write.';
-  END IF;
-
   IF (cardinality(ids) = ALL (ARRAY[
     cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
   THEN

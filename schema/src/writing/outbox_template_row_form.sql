@@ -12,9 +12,8 @@
 --    tells the body which topic to check. If the topic is accepted and the payload is not too large, the body removes that
 --    header, so that the header is not stored. If either check fails, the header stays, and step 3 applies.
 -- 3. Some calls may have to be refused. The body passes such a call to the array form, which decides whether to refuse it,
---    and reports the reason. The condition is_for_array_form selects these calls. It is true if the transaction is
---    read-only, or if the topic's header is still there after step 2. It is also true for a binary payload or a tombstone,
---    if the outbox does not accept such events.
+--    and reports the reason. The condition is_for_array_form selects these calls. It is true if the topic's header is
+--    still there after step 2. It is also true for a binary payload or a tombstone, if the outbox does not accept them.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -48,7 +47,7 @@ $template$::text,
     parts || jsonb_build_object(
       'statements', statements,
       'is_for_array_form', format(
-        $sql$current_setting('transaction_read_only') = 'on' OR headers ?| %L::text[]$sql$,
+        $sql$headers ?| %L::text[]$sql$,
         CASE WHEN outbox_home.outbox_accepts_binary(entry)
         THEN '{__connect.outbox.topic}' ELSE '{__connect.outbox.topic, __connect.outbox.payload}' END)))
 $function$;

@@ -1,9 +1,8 @@
 -- Holds the events that are to be published to Kafka. Services write them with the write functions, and a relay reads them
 -- from the WAL or from this table. outbox_create copies the definition of this table for each further outbox.
 --
--- A transient row is a row that is written in the mode TRANSIENT, and so is deleted as soon as it has been inserted. Such a
--- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
--- published.
+-- A row is pending while published_at is NULL, and stays until Kafka has acknowledged its event. The CDC relay then
+-- deletes a transient row, and marks any other row as published. The polling relay marks every row.
 --
 -- At the end of an installation, outbox_merge_constraints merges the CHECK constraints below into one constraint that calls
 -- outbox_check_event, which tests the same rules faster. The original constraints keep their names, but become CHECK
@@ -18,6 +17,7 @@ CREATE TABLE outbox (
   created_at     timestamptz NOT NULL DEFAULT now(),
   published_at   timestamptz,
   position       bigint      GENERATED ALWAYS AS IDENTITY,
+  transient      boolean,
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
@@ -49,8 +49,7 @@ CREATE TABLE outbox (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- This index finds the unpublished rows in insertion order. Transient rows are inserted with published_at set, so they
--- never enter this index.
+-- This index finds the pending rows in insertion order.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -66,10 +65,8 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition keeps transient rows
--- out, so that inserting them never touches the index. In a transient row, published_at equals created_at, because both are
--- the now() of the same transaction. In a row that is published later, the two differ. See
--- docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition leaves out the
+-- pending rows, and rows that an application inserts as already published.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
@@ -84,5 +81,7 @@ COMMENT ON COLUMN outbox.headers IS
   'A JSON object with one member per record header. Values other than strings are sent as JSON text, and null is omitted.';
 COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
 COMMENT ON COLUMN outbox.published_at IS
-  'NULL until the event is known to be published. A transient row that is deleted at once has it set on insert.';
+  'NULL until the event is known to be published.';
 COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
+COMMENT ON COLUMN outbox.transient IS
+  'True if the CDC relay deletes the row after its delivery. With NULL, the relay marks the row as published.';
