@@ -381,6 +381,9 @@ BEGIN
   LOOP
     EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
   END LOOP;
+  FOR name IN SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_shards' AND relowner = owner LOOP
+    EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s', name, suffix);
+  END LOOP;
   FOR name IN
     SELECT format('GRANT EXECUTE ON FUNCTION %s TO %s', oid::regprocedure, replace(grantees, ',', suffix || ',') || suffix)
     FROM pg_proc JOIN (VALUES
@@ -396,7 +399,8 @@ BEGIN
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
         outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_cdc_precedes_drop, outbox_cdc_discards_of, outbox_cdc_retried,
         outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_writers, outbox_note_spill_check,
-        outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault}'),
+        outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault,
+        outbox_shard_name, outbox_shard_filter, outbox_is_outbox}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),

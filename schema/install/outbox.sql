@@ -18,9 +18,8 @@ EXECUTE pg_catalog.replace($source$
 -- Holds the events that are to be published to Kafka. Services write them with the write functions, and a relay reads them
 -- from the WAL or from this table. outbox_create copies the definition of this table for each further outbox.
 --
--- A transient row is a row that is written in the mode TRANSIENT, and so is deleted as soon as it has been inserted. Such a
--- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
--- published.
+-- A row is pending while published_at is NULL, and stays until Kafka has acknowledged its event. The CDC relay then
+-- deletes a transient row, and marks any other row as published. The polling relay marks every row.
 --
 -- At the end of an installation, outbox_merge_constraints merges the CHECK constraints below into one constraint that calls
 -- outbox_check_event, which tests the same rules faster. The original constraints keep their names, but become CHECK
@@ -35,6 +34,7 @@ CREATE TABLE outbox (
   created_at     timestamptz NOT NULL DEFAULT now(),
   published_at   timestamptz,
   position       bigint      GENERATED ALWAYS AS IDENTITY,
+  transient      boolean,
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
@@ -66,8 +66,7 @@ CREATE TABLE outbox (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- This index finds the unpublished rows in insertion order. Transient rows are inserted with published_at set, so they
--- never enter this index.
+-- This index finds the pending rows in insertion order.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -83,10 +82,8 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition keeps transient rows
--- out, so that inserting them never touches the index. In a transient row, published_at equals created_at, because both are
--- the now() of the same transaction. In a row that is published later, the two differ. See
--- docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition leaves out the
+-- pending rows, and rows that an application inserts as already published.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
@@ -101,8 +98,10 @@ COMMENT ON COLUMN outbox.headers IS
   'A JSON object with one member per record header. Values other than strings are sent as JSON text, and null is omitted.';
 COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
 COMMENT ON COLUMN outbox.published_at IS
-  'NULL until the event is known to be published. A transient row that is deleted at once has it set on insert.';
+  'NULL until the event is known to be published.';
 COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
+COMMENT ON COLUMN outbox.transient IS
+  'True if the CDC relay deletes the row after its delivery. With NULL, the relay marks the row as published.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -209,7 +208,7 @@ CREATE TABLE outbox_adoption_queue (
   CONSTRAINT outbox_adoption_queue_pkey PRIMARY KEY (adoption_id, queue_order),
   CONSTRAINT outbox_adoption_queue_event UNIQUE (adoption_id, id)
 );
-ALTER TABLE outbox_adoption_queue DROP COLUMN position, DROP COLUMN created_at, DROP COLUMN published_at;
+ALTER TABLE outbox_adoption_queue DROP COLUMN position, DROP COLUMN transient, DROP COLUMN created_at, DROP COLUMN published_at;
 ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
 
 COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';
@@ -276,7 +275,7 @@ EXECUTE pg_catalog.replace($source$
 -- table, but a lost bookmark only makes the next scan slower.
 --
 -- Some rows are not bookmarks, but hold other state that a crash may safely erase. For example,
--- outbox_advance_waiting_bookmark and outbox_note_new_rule each store a list of open transactions here, in the column
+-- outbox_advance_waiting_bookmark stores a list of open transactions here, in the column
 -- basis. Such a list is needed only until its transactions have ended, and a crash ends them.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
@@ -296,74 +295,32 @@ COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a du
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Holds what is known about each replication slot of an outbox. The connector and the recovery of a slot write this table.
--- The write functions read it to decide whether the slot would deliver an event.
--- - decodable_with is the OID of a publication that is known to be older than every change in the slot. That matters up to
---   PostgreSQL 17, where decoding fails at any change that was written while the publication did not exist.
--- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. It is ignored once the slot has
---   moved to another position.
--- - in_repair is true while recovery/repair_slot.sql works on the slot. The connector then does not read the slot, and
---   writers leave their events in the outbox table. Such events are called fallback rows.
+-- Holds what is known about each replication slot of an outbox.
+-- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. Up to PostgreSQL 17, decoding fails
+--   at any change that was written while the publication did not exist.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
--- - relay_lsn is the highest LSN that the connector has confirmed. The connector writes this column before it confirms the
---   LSN to the slot. A slot that is ahead of relay_lsn has therefore been recreated, or advanced by another program.
+-- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
+-- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
+--   A database that has these values also has every earlier commit of that server, even if it has moved since.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
-  decodable_with    oid,
   undecodable_at    pg_lsn,
-  in_repair         boolean NOT NULL DEFAULT false,
   relay_publication text,
   relay_cluster     text,
-  relay_lsn         pg_lsn,
-
+  is_dropped        boolean NOT NULL DEFAULT false,
+  dropped_lsn       pg_lsn,
+  dropped_at        timestamptz,
+  spill_checked_at  timestamptz,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 
 COMMENT ON TABLE outbox_slots IS 'Private: what is known about each replication slot of an outbox.';
-COMMENT ON COLUMN outbox_slots.decodable_with IS
-  'The publication that is known to be older than every change in the slot.';
 COMMENT ON COLUMN outbox_slots.undecodable_at IS
   'The confirmed_flush_lsn from which decoding failed. Void once the slot has moved.';
-COMMENT ON COLUMN outbox_slots.in_repair IS
-  'Keeps writers and OutboxCdcSource away until recovery/repair_slot.sql has finished.';
 COMMENT ON COLUMN outbox_slots.relay_publication IS 'The publication with which OutboxCdcSource reads the slot.';
 COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''s last check.';
-COMMENT ON COLUMN outbox_slots.relay_lsn IS
-  'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
-
--- Records which rows of the outbox tables are fallback rows. A fallback row is an event that stays in the outbox table
--- because the slot cannot deliver it. Each row of this table is called a flag, and marks the outbox row with the same
--- position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it has published the
--- flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they affect neither the
--- outbox tables nor the way in which a transient event is written.
--- - lsn orders the fallback row among the changes in the slot. The connector publishes the row before any change at or
---   after this LSN.
--- - shard_hash is the hash of the row's aggregate ID, which selects the shard.
--- - system_identifier identifies the PostgreSQL cluster to whose WAL the LSN belongs.
--- - retained is true for a row that must stay in the outbox after its delivery, and is only marked as published. An example
---   is a RETAINED row that its slot had not delivered when the slot was repaired or retired (dropped on purpose).
-CREATE TABLE outbox_fallback (
-  outbox_table      regclass NOT NULL,
-  lsn               pg_lsn   NOT NULL,
-  position          bigint   NOT NULL,
-  id                uuid     NOT NULL,
-  shard_hash        bigint   NOT NULL,
-  system_identifier bigint   NOT NULL,
-  retained          boolean  NOT NULL DEFAULT false,
-
-  CONSTRAINT outbox_fallback_pkey PRIMARY KEY (outbox_table, position, id)
-);
-
-CREATE INDEX outbox_fallback_order ON outbox_fallback (outbox_table, lsn, position);
-
-COMMENT ON TABLE outbox_fallback IS
-  'Private: flags the fallback rows, which are events that stayed in an outbox table because no working slot existed. OutboxCdcSource publishes and deletes them.';
-COMMENT ON COLUMN outbox_fallback.lsn IS
-  'The WAL position just after the insert. The row is published before any change from there on.';
-COMMENT ON COLUMN outbox_fallback.system_identifier IS 'The cluster that the LSN belongs to.';
-COMMENT ON COLUMN outbox_fallback.retained IS
-  'A RETAINED row that a retired or repaired slot did not deliver. It is marked as published instead of deleted.';
+COMMENT ON COLUMN outbox_slots.spill_checked_at IS 'When outboxctl spill last looked at the slot.';
 
 -- Holds the heartbeats, which outbox_beat inserts and prunes. The table is in the publication, so its inserts let a slot
 -- advance while no events are written.
@@ -373,7 +330,7 @@ COMMENT ON COLUMN outbox_fallback.retained IS
 -- LSN belongs.
 --
 -- "acknowledged" is the time up to which Kafka had acknowledged every record when the heartbeat was written. outbox_status
--- uses it to report the delay, and outbox_secured_until uses it to find the start of a possible gap.
+-- uses it to report the delay.
 CREATE TABLE outbox_heartbeat (
   slot_name         text        NOT NULL,
   beat_at           timestamptz NOT NULL,
@@ -388,173 +345,24 @@ COMMENT ON TABLE outbox_heartbeat IS
   'Private: published rows that let a slot advance while its outboxes are idle. A slot that has confirmed lsn has been read up to beat_at.';
 COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
-
--- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is a
--- test row that the connector inserts into the outbox. The probe is lost if it has not arrived through the slot. The slot
--- may then have skipped the outbox's events too. outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this
--- table.
--- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
---   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a
---   relay without probes has therefore taken over the slot, and the row of this table is ignored.
--- - read_lsn is the LSN of the newest row or probe that has arrived from the outbox. Housekeeping waits for it to advance
---   before it marks rows as published.
--- - lost_lsn is the end of the WAL at the time when a probe was reported as lost. While it is set, writers store fallback
---   rows. It is cleared when a later row or probe has arrived.
-CREATE TABLE outbox_reads (
-  slot_name    text NOT NULL,
-  outbox_table regclass NOT NULL,
-  relay_lsn    pg_lsn,
-  read_lsn     pg_lsn NOT NULL,
-  lost_lsn     pg_lsn,
-  PRIMARY KEY (slot_name, outbox_table)
-);
-
--- The write function <table>_emit sets this sequence after it has emitted a logical decoding message, only in order to
--- write a WAL record. Without that record, the message and a row that is inserted next could have the same LSN, and
--- PostgreSQL could decode them in the wrong order.
---
--- The sequence has nothing to do with the column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
--- is dropped, together with the table outbox_reads.
-CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
-COMMENT ON SEQUENCE outbox_separator IS
-  'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
-
--- This default exists only for Liquibase's option drop-first, which empties the schema by dropping each table and then its
--- sequence. That fails for outbox_separator unless the default of the owning column, read_lsn, names the sequence. Every
--- insert supplies read_lsn, so the default is never evaluated.
-ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
-
-COMMENT ON TABLE outbox_reads IS 'Private: what OutboxCdcSource has read from each outbox.';
-COMMENT ON COLUMN outbox_reads.relay_lsn IS
-  'A copy of outbox_slots.relay_lsn. The row does not apply if they differ, because a relay without probes has taken over.';
-COMMENT ON COLUMN outbox_reads.read_lsn IS 'The LSN of the newest row or probe that has arrived from this outbox.';
-COMMENT ON COLUMN outbox_reads.lost_lsn IS 'Set when a probe did not arrive, until a later row does.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Holds safety copies, one row for each copied event. The write functions and outboxctl spill insert the copies. If the
--- slot is lost, recovery restores the undelivered events from them. Recovery also uses this table for temporary rows while
--- it moves events from a slot into the outbox table.
---
--- - lsn orders the copies. It lies at or after the WAL record of the event, and before the commit of the event's
---   transaction.
--- - shard is the shard that the event belongs to, and shards is the number of shards that the outbox had when shard was
---   computed. Both are 0 in the temporary rows of recovery.
--- - tiebreaker keeps the primary key unique, because two writers can read the same LSN. A writer stores the process ID of
---   its database session. outboxctl spill stores a negative number.
--- - event is the event's outbox row as a JSON object, with the column names as keys. When the event is restored, a column
---   that the object lacks gets its default value.
-CREATE TABLE outbox_copies (
-  lsn pg_lsn NOT NULL,
-  written_at timestamptz NOT NULL,
-  outbox_table regclass NOT NULL,
-  shards integer NOT NULL,
-  shard integer NOT NULL,
-  tiebreaker integer NOT NULL,
-  event_id uuid NOT NULL,
-  event json NOT NULL,
-  PRIMARY KEY (outbox_table, shards, shard, lsn, tiebreaker)
-) WITH (autovacuum_vacuum_scale_factor = 0.05);
-
-COMMENT ON TABLE outbox_copies IS 'Private: safety copies of transient events that a slot may not have delivered.';
-COMMENT ON COLUMN outbox_copies.lsn IS 'Not before the event''s own WAL record, and before its commit.';
-COMMENT ON COLUMN outbox_copies.shards IS
-  'The outbox''s number of shards when shard was computed. 0 for an event that recovery is moving out of a slot.';
-COMMENT ON COLUMN outbox_copies.tiebreaker IS
-  'The writer''s process ID, because two can see one LSN. Negative for a copy by outboxctl spill.';
-COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that is missing gets its default.';
-
--- Holds one row for each slot. The row decides when writers store safety copies, and which copies have to be restored
--- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
---
--- Writers store copies when Kafka has acknowledged nothing for a certain delay. An operator can set that delay with
--- outbox_set_copy_after. The default is 30 seconds, or the value of the column healthy_age if that is longer.
---
--- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
--- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
---   earlier copies are restored. NULL means that the LSN stays unknown until a connector has started to read the slot.
--- - acknowledged_at is the time up to which Kafka has acknowledged every record. The connector reports it with its
---   heartbeats. The delay counts from this time.
--- - healthy_age is the age that acknowledged_at can reach while the connector is healthy. A connector sets this column only
---   if it also deletes the copies of delivered events. While the column is NULL, nothing would delete the copies, so
---   writers store none.
--- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. If the
---   server's current timeline differs, a standby has been promoted since that heartbeat. A promotion can undo commits
---   together with their copies, so the copies then do not prove that no event was lost.
--- - enabled_at is the time since which all writers follow the current rule for copying. The rule consists of healthy_age
---   and the operator's delay. The column is set when the rule changes, and outbox_note_acknowledged can move it forward
---   afterwards. If the slot is lost, no event from before enabled_at is assumed to have a copy.
--- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
---   on, whatever the delay, until acknowledged_at is later than forced_at.
--- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table
---   outbox_held or stores safety copies of them.
-CREATE TABLE outbox_copying (
-  slot_name text PRIMARY KEY,
-  system_identifier bigint NOT NULL,
-  read_from pg_lsn,
-  healthy_age interval,
-  relay_cluster text,
-  enabled_at timestamptz,
-  acknowledged_at timestamptz,
-  forced_at timestamptz,
-  spilled_at timestamptz,
-  copied_lsn pg_lsn
-);
-
-COMMENT ON TABLE outbox_copying IS
-  'Private: for each slot, when writers store safety copies, and which of them the slot cannot deliver.';
-COMMENT ON COLUMN outbox_copying.system_identifier IS 'The cluster that the LSNs of the copies belong to.';
-COMMENT ON COLUMN outbox_copying.read_from IS
-  'The slot has skipped nothing since this LSN, so only earlier copies are restored. NULL until a connector has taken the slot.';
-COMMENT ON COLUMN outbox_copying.healthy_age IS
-  'How old acknowledged_at gets while the connector is healthy. NULL unless it deletes copies, and then writers store none.';
-COMMENT ON COLUMN outbox_copying.relay_cluster IS
-  'outbox_cluster() at the last heartbeat. Copies do not help against commits that a promotion has undone.';
-COMMENT ON COLUMN outbox_copying.enabled_at IS 'When the rule for copying last changed.';
-COMMENT ON COLUMN outbox_copying.forced_at IS
-  'outboxctl spill could not release the slot, so writers copy from this time until Kafka acknowledges something newer.';
-COMMENT ON COLUMN outbox_copying.spilled_at IS
-  'outboxctl spill has moved or copied every event that was written before this time.';
-COMMENT ON COLUMN outbox_copying.copied_lsn IS
-  'outboxctl spill has copied every transaction that committed before this LSN.';
-
--- Holds the delay that an operator has set for an outbox with outbox_set_copy_after. Writers begin to store safety copies
--- when Kafka has acknowledged nothing for that long. If copy_after is NULL, the outbox's writers store no copies at all.
--- An outbox that uses the default delay has no row.
---
--- The delay has its own table, because adding a column to outbox_registry would change that table's row type. The function
--- outbox_entry returns that row type. On PostgreSQL 18, a database session that has already called the function would fail
--- after such a change.
-CREATE TABLE outbox_copy_times (
-  outbox_table regclass PRIMARY KEY,
-  copy_after interval
-);
-
-COMMENT ON TABLE outbox_copy_times IS 'Private: what outbox_set_copy_after has set, unless that is the default.';
-COMMENT ON COLUMN outbox_copy_times.copy_after IS 'NULL for never.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
--- table has three kinds of event:
+-- table has two kinds of event:
 -- - A "parked" event is one that the CDC relay (OutboxCdcSource) cannot send, for example because it is too large.
 -- - A "held" event waits behind a parked event, or waits for its topic to become available.
--- - A "spilled" event is one that outboxctl spill has moved out of a stalled slot, to release WAL.
 --
 -- These columns need an explanation:
 --
--- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
---   numbered separately, with negative numbers.
--- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
---   ID.
+-- - place is the event's sequence number, which rises in the order in which the slot delivers events.
+-- - event_id is the event's ID.
 -- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
---   for a "fallback row", which is an event that the relay reads from the outbox table and not from the slot.
--- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
---   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
---   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
+--   if the relay has read the event from the outbox table.
+-- - stored_lsn is set only for an event from the table. It is the end of the WAL at the time when the relay stored the
+--   event here. The slot can deliver the same event too, at an LSN before stored_lsn.
 -- - row_position is the position of the event's row in the outbox, which stays pending while the event is held. It is NULL
---   for a fallback row, and if the publication lacks that column. An event with a row_position but no lsn was read from
---   the table because of its baseline (see outbox_baselines), and is not a fallback row.
+--   if the event has no row, as a transient event of 0.8.0 has not.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
@@ -563,10 +371,7 @@ EXECUTE pg_catalog.replace($source$
 --   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
 --   the task fail. holds_topic is then set for B.
 -- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
---   a malformed logical decoding message, they contain the message's prefix and content instead.
--- - change is the raw pgoutput message of a spilled event. For an Insert message, the column "relation" has the Relation
---   message that describes the table. Heartbeats are spilled too, because the offset that Kafka Connect has stored for the
---   connector can refer to a heartbeat.
+--   a malformed logical decoding message that an earlier release has parked, they contain its prefix and content instead.
 --
 -- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
 -- outbox by that column, and must not mistake this table for an outbox.
@@ -579,7 +384,7 @@ CREATE TABLE outbox_held (
   committed_at timestamptz NOT NULL,
   aggregate_hash bigint,
   topic text NOT NULL,
-  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing', 'spilled')),
+  state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing')),
   reason text,
   attempts integer NOT NULL,
   first_at timestamptz NOT NULL DEFAULT now(),
@@ -590,9 +395,6 @@ CREATE TABLE outbox_held (
   column_types text[] NOT NULL,
   column_texts text[] NOT NULL,
   bytes bigint NOT NULL,
-  transaction_id bigint,
-  relation bytea,
-  change bytea,
   stored_lsn pg_lsn,
   row_position bigint,
   PRIMARY KEY (slot_name, place)
@@ -600,7 +402,6 @@ CREATE TABLE outbox_held (
 
 CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place) WHERE aggregate_hash IS NOT NULL;
 
-CREATE INDEX outbox_held_fallback ON outbox_held (aggregate_hash, place) WHERE lsn IS NULL;
 
 CREATE INDEX outbox_held_event ON outbox_held (event_id);
 
@@ -611,15 +412,16 @@ CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
 COMMENT ON COLUMN outbox_held.place IS
-  'Rises in the order of the slot. Spilled events have their own, negative sequence.';
+  'Rises in the order in which the relay has read the events.';
 COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
-COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.lsn IS
+  'Recognizes the event when the slot repeats it. NULL for an event from the table.';
 COMMENT ON COLUMN outbox_held.stored_lsn IS
-  'For a fallback row, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
+  'For an event from the table, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
 COMMENT ON COLUMN outbox_held.aggregate_hash IS
-  'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
+  'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
 COMMENT ON COLUMN outbox_held.state IS
-  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay; spilled has not been read by the relay.';
+  'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
 COMMENT ON COLUMN outbox_held.reason IS
   'For a parked event, the violated rule or the class of the error. It contains no event data.';
 COMMENT ON COLUMN outbox_held.is_refused IS
@@ -628,8 +430,6 @@ COMMENT ON COLUMN outbox_held.holds_topic IS
   'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
 COMMENT ON COLUMN outbox_held.column_texts IS
   'The published columns. A message that holds no event has prefix and content instead.';
-COMMENT ON COLUMN outbox_held.change IS
-  'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
 
 -- Holds one row for each slot whose connector has been configured to park events in outbox_held.
 --
@@ -637,8 +437,7 @@ COMMENT ON COLUMN outbox_held.change IS
 --   held events.
 -- - is_served is true if the slot's current connector sends ("releases") the held events. If it is false, those events stay
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
--- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
---   last_place had when the current session began.
+-- - last_place is the last sequence number that was assigned for outbox_held.place.
 -- - operator_changes is incremented when an operator retries or discards events, or corrects them with
 --   outbox_correct_pending. The relay then reads its held events again.
 CREATE TABLE outbox_held_slots (
@@ -646,119 +445,40 @@ CREATE TABLE outbox_held_slots (
   relay_session uuid NOT NULL,
   is_served boolean NOT NULL DEFAULT true,
   last_place bigint NOT NULL DEFAULT 0,
-  session_place bigint NOT NULL DEFAULT 0,
   operator_changes bigint NOT NULL DEFAULT 0
 );
 
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
 COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
-COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
--- Lists the events that an operator has discarded or corrected, so that the relay does not publish their originals. An
--- original can reach the relay again in two ways: the slot can deliver ("repeat") it, or it can be among the spilled
--- events. The relay omits the original if it matches an entry in this table. For a corrected event, the relay sends the
--- corrected version in outbox_held instead.
+-- Lists the events that an operator has discarded or corrected, so that the relay does not publish their originals. The
+-- slot can deliver ("repeat") an original, and the relay omits it if it matches an entry in this table. For a corrected
+-- event, the relay sends the corrected version in outbox_held instead.
 --
 -- There are two kinds of entry:
 -- - The entry for an event that came through the slot matches only the change with the same event ID and LSN. An operator
 --   can still have the event sent later, with the command outboxctl replay. The event then has another LSN, so it does not
 --   match the entry, and is published.
--- - The entry for a fallback row names the outbox in fallback_of. The relay reads a fallback row from the outbox table, and
---   so does not know its LSN. The slot may still deliver the insert of that row, at some LSN below the event's
+-- - The entry for an event that the relay has read from the outbox table names that outbox in table_of. The relay
+--   does not know the LSN of such an event. The slot may still deliver the insert of that row, at some LSN below the event's
 --   outbox_held.stored_lsn. The entry's column lsn therefore holds stored_lsn, and the entry matches every change of that
 --   outbox with the same event ID and a lower LSN.
 CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
   event_id uuid NOT NULL,
-  fallback_of regclass,
+  table_of regclass,
   PRIMARY KEY (slot_name, lsn, event_id)
 );
 
 CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
 
-COMMENT ON COLUMN outbox_held_discards.fallback_of IS
-  'The outbox, if the event was a fallback row. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
+COMMENT ON COLUMN outbox_held_discards.table_of IS
+  'The outbox, if the event came from the table. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
 
 COMMENT ON TABLE outbox_held_discards IS
-  'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Holds the state of the function outbox_mark_published. That function "marks" the RETAINED rows that the CDC relay has
--- published, which means that it sets their column published_at. This small, frequently updated table has one row for each
--- outbox. The current slot cannot deliver the outbox rows that were committed before the slot was created. This table lets
--- the function tell those rows from the later ones.
---
--- A row of this table applies only while these four columns match the current setup:
---
--- - system_identifier identifies the PostgreSQL server. If a dump is restored to another server, the row does not apply
---   there.
--- - slot_name is the slot that the row applies to.
--- - shards is the number of slots that share the outbox's events. If there are several, each slot is named
---   <slot_name>_<shards>_<index of the shard>.
--- - publication_entry lists the OIDs and versions (xmin) of the catalog rows that put the outbox table into the
---   publication. These values change if the publication is altered, or if the outbox table is removed from the publication
---   and added again. Events that were written while the publication was different may not have been published.
---
--- The remaining columns record the progress:
---
--- - baseline is the last value that had been assigned to the outbox's column "position" at a time when the slot was known
---   to exist. Rows up to that position may have been committed before the slot was created, so they are never marked.
--- - noted_positions lists the unmarked rows that were visible to the previous call of outbox_mark_published.
--- - noted_lsn is the end of the WAL, which that call read after it had listed the rows. The commits of all those rows lie
---   before this LSN, so the rows have been published once the slot has confirmed the LSN.
-CREATE TABLE outbox_marks (
-  outbox_table      regclass NOT NULL,
-  system_identifier bigint   NOT NULL,
-  slot_name         name     NOT NULL,
-  shards            integer  NOT NULL,
-  publication_entry text     NOT NULL,
-  baseline          bigint   NOT NULL,
-  noted_positions   bigint[],
-  noted_lsn         pg_lsn,
-
-  CONSTRAINT outbox_marks_pkey PRIMARY KEY (outbox_table)
-);
-
-COMMENT ON TABLE outbox_marks IS 'Private: the state of outbox_mark_published, one row per outbox.';
-COMMENT ON COLUMN outbox_marks.system_identifier IS
-  'The server: in one that a dump was restored to, the rest means nothing.';
-COMMENT ON COLUMN outbox_marks.slot_name IS 'The slot that the rest of the row speaks of.';
-COMMENT ON COLUMN outbox_marks.shards IS
-  'How many slots share the rows, each with this number and its own in the name.';
-COMMENT ON COLUMN outbox_marks.publication_entry IS
-  'The rows of the catalog by which the publication had the table, with their versions: when it is taken out and put in again, or the publication altered, they are others, and rows in between may not have been published.';
-COMMENT ON COLUMN outbox_marks.baseline IS
-  'Last position handed out when the slot was there. Rows up to it may have been committed before the slot and are never marked.';
-COMMENT ON COLUMN outbox_marks.noted_positions IS 'Rows that were visible, and not marked, before noted_lsn was read.';
-COMMENT ON COLUMN outbox_marks.noted_lsn IS
-  'All commits of the noted rows lie before it. They are published once the slot has confirmed it.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Stores the end LSN of each outbox partition whose day has ended. The end LSN is the end of the WAL at a time when no
--- transaction could add a row to the partition any more. A slot that has confirmed this LSN has therefore confirmed all
--- rows of the partition. The procedure outbox_drop_partitions records the LSN, and checks it before it drops the partition.
---
--- An LSN is a position in the WAL of one server. The column "cluster" identifies that WAL by the server's system identifier
--- and timeline. If a restore or a failover changes that value, outbox_drop_partitions records the end LSN again.
-CREATE TABLE outbox_partition_ends (
-  partition regclass    NOT NULL,
-  ends      timestamptz NOT NULL,
-  cluster   text        NOT NULL,
-  lsn       pg_lsn      NOT NULL,
-  noted_at  timestamptz NOT NULL DEFAULT now(),
-
-  CONSTRAINT outbox_partition_ends_pkey PRIMARY KEY (partition)
-);
-
-COMMENT ON TABLE outbox_partition_ends IS
-  'Private: for outbox_drop_partitions, the LSN after the last row of each partition whose day has ended.';
-COMMENT ON COLUMN outbox_partition_ends.ends IS 'Upper bound of the partition, exclusive.';
-COMMENT ON COLUMN outbox_partition_ends.cluster IS
-  'System identifier and timeline to which the position belongs; after a restore or a failover it is noted anew.';
+  'Private: the events that an operator has discarded or replaced with a held event, and that a slot can still repeat. A replay of the same ID has another LSN.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -769,10 +489,8 @@ EXECUTE pg_catalog.replace($source$
 --   come from the table.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
--- - The columns history_* are set while rows remain that the slot delivered before the relay began to settle rows. Those
---   rows lie after history_after, up to history_until. history_writers lists the transactions that could still commit such
---   a row. When they have ended, history_lsn gets the end of the WAL. Once the relay has confirmed that LSN, each of these
---   rows has been delivered or is held, and outbox_cdc_tidy marks it.
+--
+-- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
   slot_name         text     NOT NULL,
   outbox_table      regclass NOT NULL,
@@ -780,11 +498,7 @@ CREATE TABLE outbox_baselines (
   system_identifier bigint   NOT NULL,
   publication_entry text,
   confirmed_lsn     pg_lsn,
-  history_after     bigint,
-  history_until     bigint,
-  history_writers   text[],
-  history_lsn       pg_lsn,
-  PRIMARY KEY (slot_name, outbox_table)
+  CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
 COMMENT ON TABLE outbox_baselines IS
@@ -825,68 +539,12 @@ COMMENT ON TABLE outbox_discarded IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the period that each outbox's possible gap covers, if the start of that period is known. A possible gap is a
--- warning that some events may never reach Kafka, for example because the slot was lost. outbox_record_gap writes the row,
--- the view outbox_status shows the period, and outbox_clear_gap deletes the row.
---
--- - "since" is the start of the period. Every event up to that time had been delivered.
--- - "until" is the end of the period. The gap does not affect later events.
--- - "noted_at" shows whether "until" is still up to date. Every function that records a gap stores the current time in
---   outbox_registry.possible_gap_at. Only outbox_record_gap also updates "until". When it does, it sets noted_at to the
---   same time as possible_gap_at. So if those two columns differ, another function has recorded a later gap, and "until" is
---   out of date. The period then ends at possible_gap_at.
---
--- These times have their own table instead of new columns in outbox_registry. Adding a column to outbox_registry would
--- break the cached plans of open database sessions, and would have to wait for a running pg_dump.
-CREATE TABLE outbox_gap_starts (
-  outbox_table regclass PRIMARY KEY,
-  since        timestamptz NOT NULL,
-  until        timestamptz,
-  noted_at     timestamptz
-);
-
-COMMENT ON TABLE outbox_gap_starts IS
-  'Private: for a possible gap, the time up to which every event had been delivered.';
-COMMENT ON COLUMN outbox_gap_starts.until IS
-  'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
-
--- Records when each slot was last retired. To retire a slot means to save its undelivered events in tables, and then to
--- drop the slot on purpose. outbox_forget_slots writes the row. The moment of the retirement is stored both as an LSN
--- (wal_end) and as a time (retired_at). Both values come from the server that had the slot.
---
--- The database may later move to another server, for example through a failover or a restore, and such a move can undo
--- transactions. The offset that Kafka Connect has stored for a connector refers to a transaction, and the connector has to
--- know whether that transaction has survived the move. If the moved database contains the slot's row in this table, it also
--- contains everything that the original server had committed before the retirement. So if the offset is from before the
--- retirement, its transaction has survived. outbox_cdc_precedes_retirement makes this comparison.
-CREATE TABLE outbox_retirements (
-  slot_name  text PRIMARY KEY,
-  wal_end    pg_lsn NOT NULL,
-  retired_at timestamptz NOT NULL
-);
-
-COMMENT ON TABLE outbox_retirements IS
-  'Private: when each slot was last retired, by the WAL and the clock of the server that had it. A database with this row has every earlier commit of that server.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Lists the outboxes, each with its slot, its publication and its kind of relay. The write functions are generated from
 -- these rows, and the relays update the rows when they register. These columns need an explanation:
 --
 -- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
--- - messages_until is the latest commit time of a logical decoding message that the relay accepts. The value is infinity
---   while the relay is configured to read such messages. The write function <table>_emit writes messages only while the
---   value is infinity. When the relay is no longer configured to read messages, open transactions can still commit some.
---   The column then gets a finite time, which is the deadline for those commits.
--- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
---   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
---   returns a different value, a publication has been changed.
--- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
---   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
---   In between, writers keep every row in the outbox table, and flag it with an entry in outbox_fallback. The next relay
---   reads the flagged rows from the outbox table.
 -- - possible_gap and possible_gap_at are the reason and the time of the latest warning that events may have been lost.
 -- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
 --   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
@@ -905,9 +563,6 @@ CREATE TABLE outbox_registry (
   shards              integer     NOT NULL,
   relay               text        NOT NULL DEFAULT 'unknown',
   relay_since         timestamptz NOT NULL DEFAULT now(),
-  messages_until      timestamptz NOT NULL DEFAULT '-infinity',
-  publication_entry   text,
-  retired_after       bigint,
   possible_gap        text,
   possible_gap_at     timestamptz,
   adopted_publication text,
@@ -926,12 +581,6 @@ COMMENT ON TABLE outbox_registry IS
   'One row per outbox. Change it with outbox_create and outbox_set_relay, which regenerate the write functions.';
 COMMENT ON COLUMN outbox_registry.relay IS
   'cdc or polling once such a connector has registered, switching once both have, otherwise unknown.';
-COMMENT ON COLUMN outbox_registry.messages_until IS
-  'infinity while the relay reads logical decoding messages, so that <table>_emit writes them. Otherwise the latest commit time of a message that the relay still accepts.';
-COMMENT ON COLUMN outbox_registry.publication_entry IS
-  'Private: outbox_publication_entry at the CDC relay''s last check.';
-COMMENT ON COLUMN outbox_registry.retired_after IS
-  'Private: set from recovery/retire_slot.sql until admin/3_slot.sql, while writers keep and flag every row. The last position before that.';
 COMMENT ON COLUMN outbox_registry.possible_gap IS
   'The latest reason why events may have been skipped. outbox_clear_gap resets it.';
 COMMENT ON COLUMN outbox_registry.adopted_publication IS
@@ -1000,65 +649,6 @@ CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXE
 
 COMMENT ON TABLE outbox_unmarked IS
   'Private: the rows whose published_at an open transaction has set to NULL. Emptied before it commits.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Holds the state of spilling for each slot whose connector can send spilled events. To "spill" is to move changes out of a
--- stalled slot into a table, so that the slot can release WAL. The connector OutboxCdcSource creates a slot's row through
--- outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in outbox_held. Each has a
--- negative sequence number there, in the column "place".
---
--- A "session" is one connection of the connector to the slot. The columns are:
---
--- - relay_session identifies the only session that may read the spilled changes. A spill clears this column, so that the
---   connector has to begin a new session. The old session must not continue, because it does not know of the newly spilled
---   changes. Its stream from the slot would either lack those changes or deliver them a second time.
--- - is_served says whether the connector that wrote the latest heartbeat sends spilled events.
--- - obstacle is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed. For
---   example, the connector may have settings that spilled events would bypass.
--- - checked_at is the time at which "outboxctl spill" last checked the slot.
--- - last_place is the place of the last spilled change. It starts far below zero, so that it stays negative as it rises.
--- - last_lsn, last_transaction and last_micros are the end LSN, the ID and the commit time (in microseconds) of the last
---   spilled transaction. A spill advances the slot past that transaction, but a crash can undo that step. The connector
---   then has to advance the slot again. It does so only if it finds that same transaction in the slot. A matching LSN does
---   not prove that the transaction is the same, so the ID and the commit time must match too.
--- - offset_micros identifies a source offset to which the connector must not advance the slot. The value is the commit time
---   in that offset. When a session begins, the connector normally advances the slot to the offset that Kafka Connect has
---   stored. But if spilled changes are still waiting at that moment, the stored offset does not prove that they were sent.
---   outbox_cdc_spill_reader then records the offset in this column.
--- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
--- - inherited_place is the place of the last change that was spilled before the database moved to another cluster. It
---   matters only after such a move. The connector normally compares LSNs to decide whether a change comes before or after a
---   fallback row, which is an event that it reads from the outbox table instead of the slot. The comparison does not work
---   for the changes up to this place, because their LSNs belong to the old cluster's WAL.
-CREATE TABLE outbox_spills (
-  slot_name text PRIMARY KEY,
-  relay_session uuid,
-  is_served boolean NOT NULL DEFAULT true,
-  obstacle text,
-  checked_at timestamptz,
-  last_place bigint NOT NULL DEFAULT -4611686018427387904,
-  last_lsn bigint NOT NULL DEFAULT 0,
-  last_transaction bigint NOT NULL DEFAULT 0,
-  last_micros bigint NOT NULL DEFAULT 0,
-  offset_micros bigint,
-  system_identifier bigint,
-  inherited_place bigint NOT NULL DEFAULT -4611686018427387904
-);
-
-COMMENT ON TABLE outbox_spills IS 'Private: the slots whose connectors can send spilled events.';
-COMMENT ON COLUMN outbox_spills.relay_session IS
-  'The only session that may read them. A spill resets it, because that session''s stream lacks or repeats them.';
-COMMENT ON COLUMN outbox_spills.is_served IS
-  'Whether the connector that wrote the latest heartbeat sends spilled events.';
-COMMENT ON COLUMN outbox_spills.obstacle IS 'Why the connector wants none.';
-COMMENT ON COLUMN outbox_spills.checked_at IS 'When outboxctl spill last looked at the slot.';
-COMMENT ON COLUMN outbox_spills.last_lsn IS
-  'Where the last spilled transaction ends. After a crash, the slot can still have it. Only last_transaction and last_micros prove that.';
-COMMENT ON COLUMN outbox_spills.offset_micros IS
-  'The commit time in the offset that was stored when spilled events were read. That offset must not move the slot.';
-COMMENT ON COLUMN outbox_spills.inherited_place IS
-  'The LSNs up to this place belong to another cluster, and say nothing about the order of fallback rows.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1225,7 +815,7 @@ EXECUTE pg_catalog.replace($source$
 -- switch a rule off, by dropping or replacing its placeholder.
 --
 -- The function takes these steps:
--- 1. It skips the checks if an update only "marks" the row as published. To mark a row, housekeeping and polling relays
+-- 1. It skips the checks if an update only "marks" the row as published. To mark a row, the relays
 --    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
 --    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
 --    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that
@@ -1363,8 +953,7 @@ EXECUTE pg_catalog.replace($source$
 --    belongs to a role other than the table's owner. A write function runs with its owner's privileges, and CREATE OR
 --    REPLACE would not change that owner.
 -- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns, so callers can
---    pass them by name. <table>_emit also depends on these names: its body contains copies of the table's constraint
---    conditions, and the column names in those conditions then refer to the parameters.
+--    pass them by name.
 -- 3. Return if the existing function would not change. This avoids needless DDL, because a relay also runs this code, and a
 --    PostgreSQL event trigger may refuse DDL from the relay's role.
 -- 4. Create or replace the function. An existing function keeps its privileges. A new function gets the same owner as the
@@ -1404,7 +993,7 @@ BEGIN
 
   IF is_row_form THEN
     signature := name || '(text, text, text, jsonb, jsonb, uuid)';
-    -- They are named as the columns, so that they can be given by name, and the table's constraints can refer to them.
+    -- They are named as the columns, so that they can be given by name.
     parameters := $sql$aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$;
     result := element_type::text;
     body := outbox_home.outbox_template_row_form(entry, parts, statements);
@@ -1487,10 +1076,9 @@ EXECUTE pg_catalog.replace($source$
 -- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
 -- function. The steps are:
 --
--- 1. Relax the table's constraints, so that they allow binary payloads. This step comes first, because step 2 copies the
---    constraints' conditions into the source of <table>_emit.
+-- 1. Relax the table's constraints, so that they allow binary payloads, and add the column "transient" if it is missing.
 -- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
---    form, which writes several.
+--    form, which writes several. Also generate <table>_names.
 -- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
@@ -1511,9 +1099,9 @@ DECLARE
   routed CONSTANT text :=
     $sql$coalesce(headers, '{}') || jsonb_build_object('__connect.outbox.payload', 'bytes', '__connect.outbox.topic', coalesce(topic, ''))$sql$;
 BEGIN
-  -- First, because <table>_emit copies the constraints.
   PERFORM outbox_home.outbox_relax_constraints(entry.outbox_table);
   PERFORM outbox_home.outbox_generate_writers(entry);
+  PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
   FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
@@ -1569,7 +1157,7 @@ COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part
 -- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
 -- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
 -- VALID, which avoids a needless scan of the table. The exception is an empty table that is not partitioned, which gets
--- valid constraints.
+-- valid constraints. A table from an older installation, such as a restored one, also gets the column "transient".
 --
 -- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
 -- function takes two locks, one after the other:
@@ -1585,6 +1173,8 @@ SET lock_timeout = '3s'
 AS $function$
 DECLARE
   no_scan CONSTANT text := (SELECT ' NOT VALID' FROM pg_class WHERE oid = outbox AND (relkind = 'p' OR pg_relation_size(oid) > 0));
+  new_column CONSTANT text := CASE WHEN NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'transient')
+    THEN 'ADD COLUMN transient boolean' END;
   changes CONSTANT text := (
     SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (%2$s)%3$s', conname, relaxed, no_scan), ', ' ORDER BY conname)
     FROM pg_constraint, pg_get_expr(conbin, conrelid) AS condition,
@@ -1596,11 +1186,11 @@ DECLARE
     END) AS new (relaxed)
     WHERE conrelid = outbox AND contype = 'c' AND relaxed <> condition);
 BEGIN
-  IF changes IS NOT NULL THEN
+  IF num_nonnulls(new_column, changes) > 0 THEN
     -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
     EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
     SET LOCAL lock_timeout = '200ms';
-    EXECUTE format('ALTER TABLE %s %s', outbox, changes);
+    EXECUTE format('ALTER TABLE %s %s', outbox, concat_ws(', ', new_column, changes));
   END IF;
 END
 $function$;
@@ -1682,93 +1272,78 @@ COMMENT ON FUNCTION outbox_create_wrapper(regclass, text, text, text, text, text
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit, to suit the registered relay. Each
--- write function gets two overloads: the row form writes one event, and the array form writes several. "entry" is the
--- outbox's row in outbox_registry. outbox_generate_functions calls this function.
+-- Generates the function <table>_names, whose source has the names of an outbox's slot and publication. If a test or an
+-- operator truncates outbox_registry, outboxctl restores the outbox's entry from that source. outbox_generate_functions
+-- calls this function. It creates nothing if a user's function has that name.
+CREATE FUNCTION outbox_generate_names(entry outbox_registry) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = entry.outbox_table);
+  signature CONSTANT text := format('%s.%I()', class.relnamespace::regnamespace, class.relname || '_names');
+  existing CONSTANT pg_proc := (SELECT pg_proc FROM pg_proc WHERE oid = to_regprocedure(signature));
+  body CONSTANT text := format(E'%s\nSELECT %L::jsonb\n', made_here, jsonb_build_object(
+    'slot', entry.slot_name, 'publication', entry.publication_name, 'shards', entry.shards, 'is_polled', entry.relay = 'polling'));
+BEGIN
+  IF existing.prosrc = body OR NOT starts_with(existing.prosrc, made_here) OR existing.proowner <> class.relowner THEN
+    RETURN;
+  END IF;
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s RETURNS jsonb LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS %L', signature, body);
+  IF existing.oid IS NULL THEN
+    EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, 'Private: the names from which outboxctl restores a truncated registry.');
+    EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, class.relowner::regrole);
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', signature);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_generate_names(outbox_registry) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit. Each gets two overloads: the row
+-- form writes one event, and the array form writes several. "entry" is the outbox's row in outbox_registry.
+-- outbox_generate_functions calls this function.
 --
--- <table>_append implements the write mode RETAINED, and always writes rows that stay in the table. <table>_write
--- implements TRANSIENT, which inserts a row and deletes it at once. <table>_emit implements WAL_MESSAGE, which writes a
--- logical decoding message.
+-- Every function inserts pending rows. <table>_append implements the write mode RETAINED, whose rows the relay marks as
+-- published. <table>_write implements TRANSIENT, whose rows the CDC relay deletes. <table>_emit does the same.
 --
--- <table>_write and <table>_emit use their own mode only if the relay can read events in that mode. What they write
--- therefore depends on the registry:
---
--- - With a polling relay, they write rows that stay in the table.
--- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows. A
---   fallback row stays in the table, and is listed in outbox_fallback so that a CDC relay reads it from the table.
--- - If the slot has been dropped on purpose (entry.retired_after is set), they also write fallback rows.
--- - In all other cases, they first check that the outbox's slots work. If the slots work, each function writes in its own
---   mode. If not, it writes fallback rows.
---
--- Even when the slots work, <table>_emit writes logical decoding messages only if all of the following conditions are met.
--- Otherwise it writes rows.
---
--- - The relay reads logical decoding messages.
--- - The outbox has only one shard. With several shards, every shard would publish every message.
--- - The table's constraints use only columns that a message also contains. A message could not be checked against a
---   constraint on any other column.
---
--- A partitioned outbox gets no <table>_write. In some cases, such as under SERIALIZABLE, that function uses ctid to delete
--- the rows that it has just inserted, and a ctid is not unique across partitions.
---
--- The check of the slots reads each slot's statistics. By default, a long transaction would keep seeing the statistics as
--- it first read them. To prevent that, <table>_write and <table>_emit set stats_fetch_consistency to none on PostgreSQL 15
--- and later.
+-- With a polling relay, all three functions write retained rows. A partitioned outbox keeps its rows until their partition
+-- is dropped, so it has no <table>_write, and the rows of its <table>_emit are marked.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   outbox CONSTANT regclass := entry.outbox_table;
-  -- A partitioned outbox has no _write, because ctid is not unique across partitions.
-  has_write CONSTANT boolean := (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox);
-  -- Every shard would send every message, and a message cannot be checked against columns that it lacks.
-  has_messages CONSTANT boolean :=
-    entry.messages_until = 'infinity' AND entry.shards = 1 AND outbox_home.outbox_template_emit_refusal(outbox) IS NULL;
+  is_partitioned CONSTANT boolean := (SELECT relkind = 'p' FROM pg_class WHERE oid = outbox);
   generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
-  -- Otherwise a long transaction keeps seeing the slot's statistics as it first read them.
-  settings CONSTANT text := generic_plans
-    || CASE WHEN current_setting('server_version_num')::integer >= 150000 THEN ' SET stats_fetch_consistency = none' ELSE '' END;
   is_row_form boolean;
   parts jsonb;
-  keep_rows text;
-  slot_check text;
+  settings text;
   write text;
-  emit text;
 BEGIN
   FOREACH is_row_form IN ARRAY ARRAY[false, true] LOOP
     parts := outbox_home.outbox_template_parts(outbox, is_row_form);
-    parts := parts || jsonb_build_object('write_fallback', outbox_home.outbox_fill(
-      'PERFORM {{flag_fallback}}({{table_literal}}::regclass, {{call_append}}, {{ids}}, {{aggregate_ids}}, false);'::text, parts));
-    keep_rows := outbox_home.outbox_fill(E'\n  PERFORM {{call_append}};\n  RETURN {{id_result}};'::text, parts);
-    emit := NULL;
-
-    IF entry.relay = 'polling' THEN
-      write := keep_rows;
-    ELSIF entry.relay = 'switching' OR entry.retired_after IS NOT NULL THEN
-      write := outbox_home.outbox_fill(E'\n  {{write_fallback}}\n  RETURN {{id_result}};'::text, parts);
-    ELSE
-      slot_check := outbox_home.outbox_template_slot_check(outbox, parts);
-      write := slot_check || CASE WHEN has_write THEN outbox_home.outbox_template_transient(outbox, parts) ELSE keep_rows END;
-      IF has_messages THEN
-        emit := slot_check || outbox_home.outbox_template_message(outbox, parts, is_row_form);
-      END IF;
-    END IF;
-    IF emit IS NULL THEN
-      emit := CASE WHEN has_write THEN outbox_home.outbox_fill(E'\n  RETURN {{call_write}};'::text, parts) ELSE write END;
-    END IF;
-
+    -- The array form looks its IDs up, and the planner would scan a table that it considers empty.
+    settings := CASE WHEN is_row_form THEN generic_plans ELSE 'SET enable_seqscan = off ' || generic_plans END;
+    write := CASE entry.relay
+      WHEN 'polling' THEN outbox_home.outbox_fill(E'\n  PERFORM {{append}}{{arguments}};\n  RETURN {{id_result}};'::text, parts)
+      ELSE outbox_home.outbox_template_transient(outbox, parts) END;
     PERFORM outbox_home.outbox_create_writer(
-      entry, '_append'::text, is_row_form, 'bigint'::regtype, generic_plans, outbox_home.outbox_template_retained(entry, parts),
+      entry, '_append'::text, is_row_form, 'bigint'::regtype, generic_plans, outbox_home.outbox_template_retained(parts),
       'RETAINED: the row stays. Returns the position, or an array of positions.'::text);
-    IF has_write THEN
+    IF NOT is_partitioned THEN
       PERFORM outbox_home.outbox_create_writer(
-        entry, '_write'::text, is_row_form, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, write,
-        'TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs.'::text);
+        entry, '_write'::text, is_row_form, 'uuid'::regtype, settings, write,
+        'TRANSIENT: the CDC relay deletes the row when Kafka has the event, and the polling relay marks it. Returns the event ID, or an array of IDs.'::text);
     END IF;
     PERFORM outbox_home.outbox_create_writer(
-      entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, emit,
-      'WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID.'::text);
+      entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, write,
+      'WAL_MESSAGE: the same as TRANSIENT, but the row stays if the outbox is partitioned. Returns the event ID, or an array of IDs.'::text);
   END LOOP;
 END
 $function$;
@@ -1875,50 +1450,9 @@ COMMENT ON FUNCTION outbox_note_payloads(regclass, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the event's
--- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
--- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
---
--- The overload of <table>_emit that takes arrays checks and writes each event in one expression of this form:
---   coalesce(outbox_refuse_null(...), outbox_refuse(...), <write the message>)
---
--- If a required column is NULL, <table>_emit passes that column's name as null_column, and this function raises the error.
--- Otherwise null_column is NULL. This function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce
--- goes on to its next argument. The result type is pg_lsn only because writing the message returns that type.
-CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
-LANGUAGE plpgsql STRICT
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RAISE EXCEPTION USING
-    ERRCODE = 'not_null_violation', SCHEMA = schema_name, TABLE = table_name, COLUMN = null_column,
-    MESSAGE = format('null value in column "%s" of relation "%s" violates not-null constraint', null_column, table_name);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
-
--- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the event's
--- content. broken_rule is the name of the constraint. <table>_emit calls this function in the same way as
--- outbox_refuse_null. It is STRICT too, so it does not run if broken_rule is NULL.
-CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
-LANGUAGE plpgsql STRICT
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RAISE EXCEPTION USING
-    ERRCODE = 'check_violation', SCHEMA = schema_name, TABLE = table_name, CONSTRAINT = broken_rule,
-    MESSAGE = format('new row for relation "%s" violates check constraint "%s"', table_name, broken_rule);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the write functions.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Raises the error for a write that has affected fewer rows than it was given events. That happens if a user's trigger or
 -- rule on the outbox table skips rows. "given" is the number of events, and "seen" is the number of affected rows. The
--- write functions and outbox_replay_through_slot call this function when the two numbers differ.
+-- write functions call this function when the two numbers differ.
 CREATE FUNCTION outbox_refuse_trigger(outbox text, given bigint, seen bigint) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1926,7 +1460,7 @@ AS $function$
 BEGIN
   RAISE EXCEPTION USING
     ERRCODE = 'triggered_data_change_violation',
-    MESSAGE = format('Outbox %s was given %s events, but only %s were inserted (and deleted, if transient).', outbox, given, seen),
+    MESSAGE = format('Outbox %s was given %s events, but only %s were inserted.', outbox, given, seen),
     HINT = 'Look for a trigger or rule on the table that skips or changes rows.';
 END
 $function$;
@@ -1936,16 +1470,15 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Generates the write functions of an outbox again, and returns the number of outboxes that it has processed. The source of
--- the write functions depends on the registry, the table's constraints and the server's version. Functions that change the
+-- the write functions depends on the registry and on the table's constraints. Functions that change the
 -- relay or other settings of an outbox therefore call this function, and so do migrations. Users call it after changing a
--- constraint, or after a major upgrade of PostgreSQL.
+-- constraint.
 --
 -- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
 -- privileges the caller lacks.
 --
--- The function first deletes the registry entries of dropped tables, together with their rows in outbox_copies,
--- outbox_copy_times and outbox_fallback. These rows identify a table by its OID. PostgreSQL could reuse that OID for a new
--- table, to which the rows would then seem to belong.
+-- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
+-- outbox_unsettled. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1965,10 +1498,8 @@ BEGIN
   WITH dropped AS (
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
-  copies AS (DELETE FROM outbox_home.outbox_copies WHERE outbox_table = ANY (ARRAY(SELECT outbox_table FROM dropped))),
-  times AS (DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table IN (SELECT outbox_table FROM dropped))
-  DELETE FROM outbox_home.outbox_fallback WHERE outbox_table IN (SELECT outbox_table FROM dropped);
-
+  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped))
+  DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN
     SELECT * FROM outbox_home.outbox_registry
     WHERE outbox_table = outbox OR outbox IS NULL AND outbox_home.outbox_is_outbox(outbox_table)
@@ -1986,7 +1517,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_regenerate(regclass) IS
-  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after a major upgrade of PostgreSQL and after changing the constraints of an outbox. Returns the number of outboxes.';
+  'Generates the write functions of an outbox, or of all outboxes, from the registry. Call it after changing the constraints of an outbox. Returns the number of outboxes.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -2052,13 +1583,11 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The generated body takes these steps:
 --
--- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
---    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
--- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
--- 3. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
+-- 1. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
+-- 2. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
 --    the header __connect.outbox.topic, so that the header is not stored.
--- 4. It runs refuse_binary.
--- 5. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+-- 3. It runs refuse_binary.
+-- 4. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
 --
 -- outboxctl and admin/1_roles.sql find the installation of an outbox by searching the source of its write functions for the
@@ -2098,14 +1627,6 @@ $template$::text, parts);
   RETURN outbox_home.outbox_fill($template$
 #variable_conflict use_column
 BEGIN
-  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-  IF current_setting('transaction_read_only') = 'on' THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'read_only_sql_transaction',
-      MESSAGE = concat('cannot execute ', {{function_literal}}, ' in a read-only transaction'),
-      HINT = 'Use the primary, and a transaction that may write.';
-  END IF;
-
   IF (cardinality(ids) = ALL (ARRAY[
     cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
   THEN
@@ -2152,316 +1673,91 @@ COMMENT ON FUNCTION outbox_template_array_form(outbox_registry, jsonb, text) IS 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Tells whether an outbox has a check constraint that prevents writing its events as logical decoding messages. The write
--- function <table>_emit normally writes such a message instead of a row. PostgreSQL applies no table constraint to a
--- message, so <table>_emit has to check the constraints itself.
---
--- The result is NULL if every constraint can be checked for a message. Otherwise it is the text of a RAISE statement that
--- names a constraint which cannot be checked. The only caller, outbox_generate_writers, ignores that text and only tests
--- for NULL. If the result is not NULL, the caller makes <table>_emit write rows instead of messages.
---
--- A constraint cannot be checked for a message in two cases:
---
--- - The constraint uses a column that a message lacks, such as a column that the user has added.
--- - The constraint is a renamed placeholder. outbox_merge_constraints combines the standard constraints of an outbox into
---   one. Under the name of each original constraint, it leaves a placeholder, CHECK (true). Only that name shows which
---   condition the placeholder stands for. If the user renames the placeholder, the condition is therefore unknown.
-CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT format(
-    'RAISE EXCEPTION USING ERRCODE = ''feature_not_supported'', MESSAGE = %L, HINT = %L;',
-    format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
-    'Write rows instead, or drop the constraint and call outbox_create again.')
-  FROM pg_constraint
-  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
-    SELECT FROM unnest(conkey) AS used (attnum)
-    LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
-      'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
-    WHERE attname IS NULL)
-    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
-  HAVING count(*) > 0
-$function$;
-
-COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_create.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the statements of the write function <table>_emit for the mode WAL_MESSAGE, which writes no row, only a logical
--- decoding message. outbox_generate_writers calls this function. "parts" has the values for the {{placeholders}}.
---
--- The write function has two overloads. The "row form" writes one event, and the "array form" writes several. is_row_form
--- says for which overload the statements are meant.
---
--- The generated statements take these steps:
---
--- 1. They check each event against the rules of the outbox table, which are its constraints. The constraints are read from
---    the catalog when the write function is generated. The checks run in the order that PostgreSQL uses for a row: first
---    the columns that must not be null, then the check constraints in the order of their names. The row form passes an
---    invalid event to the array form, which raises the error that names the violated rule.
--- 2. They emit the message.
--- 3. They write a WAL record that separates the message from any row that the transaction inserts next. A message has the
---    LSN at which its WAL record ends, whereas a row has the LSN at which its record starts. A row that directly followed a
---    message would therefore have the same LSN as the message. If the transaction also set a savepoint between the two,
---    PostgreSQL could decode them in either order. The separating record gives the row a higher LSN than the message. To
---    write that record, which no slot decodes, the statements call setval on the sequence outbox_separator.
--- 4. They store a safety copy of each event, if copies are needed. The event can be restored from that copy if the slot is
---    lost. Before these statements run, the write function checks the outbox's slots, and stores in a custom PostgreSQL
---    setting whether copies are needed. The variable copy_setting holds the name of that setting.
---
--- Two details make the statements cheaper:
--- - The row form assigns the result of emitting the message to an unused variable. It avoids PERFORM, which would start the
---   executor.
--- - In the array form, OFFSET 0 keeps PostgreSQL from flattening the subquery. A flattened query would parse each payload
---   once for each rule.
-CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
-  no_case CONSTANT text := $sql$WHEN false THEN ''$sql$;
-  emit text;
-  copy text := '';
-BEGIN
-  SELECT parts || jsonb_build_object(
-      'emit_function', format('%I.%I', nspname, relname || '_emit'),
-      'emit_message', outbox_home.outbox_fill($template$pg_logical_emit_message(true, {{prefix}}, concat(
-        '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
-        ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
-        ',"headers":', headers, ',"payload":', payload, '}'))$template$::text,
-        jsonb_build_object('prefix', quote_literal(concat('outbox.', nspname, '.', relname)))),
-      'refuse_null', $name$outbox_home.outbox_refuse_null$name$,
-      'refuse', $name$outbox_home.outbox_refuse$name$,
-      'names', format('%L::text, %L::text', nspname, relname),
-      'null_columns', (
-        SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), no_case)
-        FROM pg_attribute
-        WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
-      'broken_rules', (
-        SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name), E'\n        ' ORDER BY name), no_case)
-        FROM outbox_home.outbox_rules(outbox)))
-  INTO STRICT parts
-  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = outbox;
-
-  IF is_row_form THEN
-    -- An assignment is cheaper than PERFORM, which starts the executor.
-    emit := $template$
-  DECLARE
-    created_at timestamptz := now();
-    published_at timestamptz;
-    "position" bigint;
-    message_end pg_lsn;
-  BEGIN
-    IF (CASE
-        {{null_columns}}
-        {{broken_rules}}
-      END) IS NOT NULL
-    THEN
-      RETURN ({{emit_function}}({{as_arrays}}))[1]; -- the array form says why it refuses the event
-    END IF;
-    message_end := {{emit_message}};
-  END;$template$;
-  ELSE
-    emit := $template$
-  PERFORM coalesce(
-      {{refuse_null}}({{names}}, CASE
-        {{null_columns}}
-      END),
-      {{refuse}}({{names}}, CASE
-        {{broken_rules}}
-      END),
-      {{emit_message}})
-  FROM (
-    SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
-    FROM ({{events}}) AS event
-    OFFSET 0 -- parses each payload once, and not once for each rule
-  ) AS event;$template$;
-  END IF;
-
-  IF copy_setting IS NOT NULL THEN
-    copy := outbox_home.outbox_fill($template$
-  IF current_setting({{copy_setting}}, true) = 'true' THEN
-    -- A safety copy keeps the event in case the slot is lost.
-    {{copy}};
-  END IF;$template$::text,
-      jsonb_build_object(
-        'copy_setting', quote_literal(copy_setting),
-        'copy', outbox_home.outbox_template_copy(outbox, outbox_home.outbox_fill(
-          '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM ({{events}}) AS event) AS message)'::text,
-          parts))));
-  END IF;
-
-  RETURN outbox_home.outbox_fill($template$
-  -- The message is emitted only if the event meets the rules of the table.{{emit}}
-
-  -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
-  -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
-  DECLARE
-    separator bigint;
-  BEGIN
-    separator := setval({{separator}}, 1);
-  END;{{copy}}
-  RETURN {{id_result}};$template$::text,
-    parts || jsonb_build_object(
-      'emit', outbox_home.outbox_fill(emit, parts),
-      'separator', quote_literal($name$outbox_home.outbox_separator$name$),
-      'copy', copy));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_template_message(regclass, jsonb, boolean) IS 'Private: part of outbox_regenerate.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Returns a JSON object with the values for the {{placeholders}} in the templates of a write function.
 -- outbox_generate_writers and outbox_create_writer call this function. Each write function has two overloads: the "row
--- form" writes one event, and the "array form" writes several. Both forms are generated from the same templates, and differ
--- only in these values.
+-- form" writes one event, and the "array form" writes several.
 --
 -- The less obvious values are:
 --
--- - events is a query that yields the events to be written. In the array form, it yields them in array order, by calling
---   unnest for each array. These calls are in the SELECT list, where they step through their arrays together. Calling
---   unnest in FROM would cost more.
--- - given_ids and inserted_rows complete the conditions "id = ..." and "ctid = ...", which select the rows of the written
---   events. In the row form, given_ids refers to the parameter "id" as $6, because in that condition the name "id" would
---   mean the table's column.
--- - require_inserted and require_deleted are statements that fail unless exactly one row for each event was inserted or
---   deleted.
--- - as_arrays lists the arguments with which the row form calls the array form.
--- - call_append and call_write are calls that pass the function's events on to <table>_append and <table>_write. In both
---   forms, call_append yields an array with the "position" of each inserted row.
+-- - events is a query that yields the events of the array form in array order, by calling unnest for each array. These
+--   calls are in the SELECT list, where they step through their arrays together. Calling unnest in FROM would cost more.
+-- - refuse_trigger is the beginning of a statement that fails because a user's trigger or rule has skipped a row.
+-- - arguments lists the function's own parameters, and as_arrays the arguments with which the row form calls the array form.
 -- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
 --   an event, instead of the topic that follows from the aggregate type.
 -- - max_json_record_bytes is the size limit of the column "payload" for a JSON event that has an explicit topic.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
-LANGUAGE plpgsql STABLE
+LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = outbox);
-  append CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, class.relname || '_append');
-  write CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, class.relname || '_write');
-  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
-  refuse_row CONSTANT text := format('PERFORM %s(%L::text, 1::bigint, ', refuse_trigger, outbox);
-  shared CONSTANT jsonb := jsonb_build_object(
+  SELECT jsonb_build_object(
     'is_row_form', is_row_form,
     'table', outbox::text,
     'table_literal', quote_literal(outbox::text),
+    'append', format('%s.%I', relnamespace::regnamespace, relname || '_append'),
     'columns', 'id, aggregate_type, aggregate_id, event_type, payload, headers',
     'new_id', $name$outbox_home.outbox_uuidv7()$name$,
-    'flag_fallback', $name$outbox_home.outbox_flag_fallback$name$,
+    'refuse_trigger', format('PERFORM %s(%L::text', $name$outbox_home.outbox_refuse_trigger$name$, outbox),
     'topic_is_accepted', format(
       $sql$%s AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249$sql$, outbox_home.outbox_topic_condition(outbox)),
-    'max_json_record_bytes', 900300);
-  arguments text;
-BEGIN
-  IF is_row_form THEN
-    arguments := '(aggregate_type, aggregate_id, event_type, payload, headers, id)';
-    RETURN shared || jsonb_build_object(
-      'events', 'SELECT id, aggregate_type, aggregate_id, event_type, payload, headers',
-      'ids', 'ARRAY[id]',
-      'aggregate_ids', 'ARRAY[aggregate_id]',
-      'given_ids', '$6', -- the parameter id, whose name would mean the column
-      'inserted_rows', 'inserted_rows[1]',
-      'require_inserted', format(E'IF cardinality(positions) <> 1 THEN\n      %scardinality(positions)::bigint);\n    END IF;', refuse_row),
-      'require_deleted', format(E'IF deleted <> 1 THEN\n      %sdeleted);\n    END IF;', refuse_row),
-      'as_arrays', 'ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]',
-      'id_result', 'id',
-      'position_result', 'positions[1]',
-      'call_append', format('ARRAY[%s%s]', append, arguments),
-      'call_write', write || arguments);
-  END IF;
-
-  arguments := '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)';
-  RETURN shared || jsonb_build_object(
-    -- Yields the events in array order. Several unnest calls in one SELECT list advance together, and cost less than in FROM.
+    'max_json_record_bytes', 900300)
+  || CASE WHEN is_row_form THEN jsonb_build_object(
+    'arguments', '(aggregate_type, aggregate_id, event_type, payload, headers, id)',
+    'as_arrays', 'ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]',
+    'id_result', 'id')
+  ELSE jsonb_build_object(
+    'arguments', '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)',
     'events', $sql$
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
                given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
         FROM (
-          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
-                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+          SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
         ) AS given$sql$,
-    'ids', 'ids',
-    'aggregate_ids', 'aggregate_ids',
-    'given_ids', 'ANY (ids)',
-    'inserted_rows', 'ANY (inserted_rows)',
-    'require_inserted', format(
-      E'IF cardinality(positions) <> cardinality(ids) THEN\n      %s\n    END IF;',
-      outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'cardinality(positions)'::text)),
-    'require_deleted', format(
-      E'IF deleted <> cardinality(ids) THEN\n      %s\n    END IF;',
-      outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text)),
-    'id_result', 'ids',
-    'position_result', 'positions',
-    'call_append', append || arguments,
-    'call_write', write || arguments);
-END
+    'id_result', 'ids') END
+  FROM pg_class WHERE oid = outbox
 $function$;
 
 COMMENT ON FUNCTION outbox_template_parts(regclass, boolean) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statement with which a write function reports that a trigger or rule has skipped some of its rows. The
--- statement calls outbox_refuse_trigger, which is passed as refuse_trigger and raises the error. "seen" is an SQL
--- expression for the number of affected rows. outbox_template_parts uses the statement for the array form, which is the
--- overload that writes several events.
-CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT format('PERFORM %s(%L::text, cardinality(ids)::bigint, %s::bigint);', refuse_trigger, outbox, seen)
-$function$;
-
-COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private: part of outbox_regenerate.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Returns the statements of <table>_append for the mode RETAINED, whose rows stay until housekeeping removes them.
--- outbox_generate_writers calls this function. "entry" is the outbox's row in outbox_registry, and "parts" has the values
--- for the {{placeholders}}.
+-- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
 -- The statements insert the rows and return their values of the column "position". They fail if a user's trigger or rule on
 -- the table has skipped a row.
---
--- An operator can retire the outbox's slot, which means dropping it on purpose. No relay can then read the inserts from the
--- WAL. If the slot is retired, the statements therefore also register the rows as fallback rows, so that the next relay
--- reads them from the table.
-CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
-LANGUAGE plpgsql STABLE
+CREATE FUNCTION outbox_template_retained(parts jsonb) RETURNS text
+LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  flag text := '';
-BEGIN
-  IF entry.relay <> 'polling' AND entry.retired_after IS NOT NULL THEN
-    flag := outbox_home.outbox_fill($template$
-    -- The slot is retired, so the next relay has to read these rows from the table.
-    PERFORM {{flag_fallback}}({{table_literal}}::regclass, positions, {{ids}}, {{aggregate_ids}}, true);$template$::text, parts);
-  END IF;
-
-  RETURN outbox_home.outbox_fill($template$
+  SELECT outbox_home.outbox_fill(CASE WHEN (parts -> 'is_row_form')::boolean THEN $template$
+  DECLARE
+    row_position bigint;
+  BEGIN
+    INSERT INTO {{table}} AS outbox ({{columns}}) VALUES ($6, $1, $2, $3, $4, $5) RETURNING outbox.position INTO row_position;
+    -- A trigger or a rule can skip a row.
+    IF NOT FOUND THEN
+      {{refuse_trigger}}, 1::bigint, 0::bigint);
+    END IF;
+    RETURN row_position;
+  END;$template$ ELSE $template$
   DECLARE
     positions bigint[];
   BEGIN
     WITH inserted AS (
-      INSERT INTO {{table}} AS outbox ({{columns}})
-      {{events}}
+      INSERT INTO {{table}} AS outbox ({{columns}}){{events}}
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
-
     -- A trigger or a rule can skip a row.
-    {{require_inserted}}{{flag}}
-    RETURN {{position_result}};
-  END;$template$::text, parts || jsonb_build_object('flag', flag));
-END
+    IF cardinality(positions) <> cardinality(ids) THEN
+      {{refuse_trigger}}, cardinality(ids)::bigint, cardinality(positions)::bigint);
+    END IF;
+    RETURN positions;
+  END;$template$ END::text, parts)
 $function$;
 
-COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_retained(jsonb) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -2479,9 +1775,8 @@ EXECUTE pg_catalog.replace($source$
 --    tells the body which topic to check. If the topic is accepted and the payload is not too large, the body removes that
 --    header, so that the header is not stored. If either check fails, the header stays, and step 3 applies.
 -- 3. Some calls may have to be refused. The body passes such a call to the array form, which decides whether to refuse it,
---    and reports the reason. The condition is_for_array_form selects these calls. It is true if the transaction is
---    read-only, or if the topic's header is still there after step 2. It is also true for a binary payload or a tombstone,
---    if the outbox does not accept such events.
+--    and reports the reason. The condition is_for_array_form selects these calls. It is true if the topic's header is
+--    still there after step 2. It is also true for a binary payload or a tombstone, if the outbox does not accept them.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2515,7 +1810,7 @@ $template$::text,
     parts || jsonb_build_object(
       'statements', statements,
       'is_for_array_form', format(
-        $sql$current_setting('transaction_read_only') = 'on' OR headers ?| %L::text[]$sql$,
+        $sql$headers ?| %L::text[]$sql$,
         CASE WHEN outbox_home.outbox_accepts_binary(entry)
         THEN '{__connect.outbox.topic}' ELSE '{__connect.outbox.topic, __connect.outbox.payload}' END)))
 $function$;
@@ -2524,278 +1819,79 @@ COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
+-- Returns the statements that write transient events, whose rows the CDC relay deletes once Kafka has acknowledged them.
 -- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- If a slot does not work, no relay would find the events in the WAL. The statements then leave the events in the outbox
--- table as "fallback rows", and return. If every slot works, the statements decide whether to store safety copies, from
--- which the events can be restored if a slot is lost later.
+-- A transient event may reuse the ID of an earlier event, whose row may or may not be gone. A write must not depend on how
+-- far the relay has got. If the ID is taken, the row therefore gets a new ID, and two headers keep the event's own.
 --
--- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
--- source, where outboxctl finds them if the registry has been truncated.
+-- Under READ COMMITTED, ON CONFLICT finds a taken ID without a subtransaction. At the other isolation levels, ON CONFLICT
+-- would fail if the other row is newer than the snapshot, so the statements catch the unique violation instead.
 --
--- The check takes a large part of the time of a small transaction, so a database session caches a successful check in a
--- PostgreSQL setting. See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
---
--- - The session stores the "moment" of the check, which consists of the current second and the leading bytes of the current
---   LSN. Later writes skip the check for as long as they compute the same moment.
--- - PostgreSQL's limits on WAL invalidate a slot by whole segments, so a cached check must not outlast the current WAL
---   segment. lsn_bytes, the number of leading bytes, is chosen so that those bytes change at least once per segment. The
---   cached check therefore expires when the second or the segment ends.
--- - On Amazon Aurora, the current LSN can be read only if logical replication is on. The statements therefore first read
---   the statistics of the slots (slots_are_read). They read the LSN only if every slot has decoded a transaction, which
---   proves that logical replication is on.
--- - On PostgreSQL 14, reading those statistics means reading a file, and every write would have to do so. Write functions
---   that are generated on that version therefore cache nothing.
---
--- A pooled connection rarely writes twice in a second, so despite the cache it repeats the check at nearly every write. To
--- keep the check cheap, one query evaluates all of the check's conditions.
-CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
-  check_slots text;
-BEGIN
-  SELECT parts || jsonb_build_object(
-    'slots', quote_literal(array_agg(slot_name ORDER BY shard)),
-    'shards', string_agg(format('(%L::text, %L::text, %L::text)', slot_name, publication_name, row_filter), ', ' ORDER BY shard),
-    'slot_state', $name$outbox_home.outbox_slot_state$name$,
-    'cache', quote_literal('outbox.relay_' || to_hex(hashtextextended(concat_ws(
-      ' ', outbox, array_to_string(array_agg(slot_name ORDER BY shard) || array_agg(publication_name ORDER BY shard), ' '), copy_setting), 0))),
-    'slots_are_read', string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot_name), ' AND ' ORDER BY shard),
-    'named_checks', string_agg(
-      format('%s(%L::regclass, %L::text, %L::text, %L::text)', $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
-      ', ' ORDER BY shard),
-    -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
-    'lsn_bytes', CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END)
-  INTO STRICT parts
-  FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
-  parts := parts || outbox_home.outbox_template_copy_decision(outbox, parts);
-
-  check_slots := outbox_home.outbox_fill($template$
-    DECLARE
-      slots_work boolean;
-      slots_keep_wal boolean;
-      copying_is_due boolean;
-      ignored text;
-    BEGIN
-      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
-        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), {{copying_is_due}}
-        INTO slots_work, slots_keep_wal, copying_is_due
-        FROM (VALUES {{shards}}) AS shard (slot, publication, filter),
-          {{slot_state}}({{table_literal}}::regclass, shard.slot, shard.publication, shard.filter) AS state;
-      END IF;
-      IF slots_work IS NOT TRUE THEN
-        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
-          PERFORM {{named_checks}};
-        END IF;
-        -- No relay would find the event in the WAL, so it stays in the table.
-        {{write_fallback}}
-        RETURN {{id_result}};
-      END IF;{{decide_copying}}$template$::text, parts);
-  IF current_setting('server_version_num')::integer < 150000 THEN
-    RETURN check_slots || E'\n    END;\n';
-  END IF;
-
-  -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
-  RETURN outbox_home.outbox_fill($template$
-  -- A successful check of the slots is trusted until the second or the WAL segment ends.
-  DECLARE
-    moment CONSTANT text := CASE WHEN {{slots_are_read}} THEN
-      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, {{lsn_bytes}})) END;
-  BEGIN
-    IF (current_setting({{cache}}, true) = moment) IS NOT TRUE THEN{{check_slots}}
-      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
-         AND {{slots_are_read}} THEN
-        ignored := set_config({{cache}}, moment, false);
-      END IF;
-    END;
-    END IF;
-  END;
-$template$::text, parts || jsonb_build_object('check_slots', check_slots));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
-
--- Returns a JSON object with the two fragments of code with which a write function decides whether to store safety copies.
--- outbox_template_slot_check calls this function, and inserts the fragments into its check of the slots.
---
--- Writers store copies when Kafka has acknowledged nothing for the outbox's delay, copy_after. The decision has two steps,
--- because the full test, outbox_needs_copies, is expensive:
---
--- 1. copying_is_due is a cheap first test, which becomes a column of the query that checks the slots. Copying is "due" if
---    the times in the table outbox_copying indicate that the delay has passed.
--- 2. decide_copying has the statements that follow a successful check of the slots. If copying is not due, they decide
---    against copies. If it is due, they let outbox_needs_copies decide. They store the decision, 'true' or 'false', in the
---    PostgreSQL setting whose name is in copy_setting.
---
--- If copy_after is 0, every event is to be copied, so copying is due at practically every check. To avoid the expensive
--- test each time, the database session then keeps the answer "copy" (true) for a minute before it calls outbox_needs_copies
--- again.
-CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
-  seconds CONSTANT float8 := (SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox);
-BEGIN
-  IF copy_setting IS NULL THEN
-    RETURN jsonb_build_object('copying_is_due', 'false', 'decide_copying', '');
-  END IF;
-  parts := parts || jsonb_build_object(
-    'copy_setting', quote_literal(copy_setting),
-    'decided_at', quote_literal(copy_setting || '_at'),
-    'copying', $name$outbox_home.outbox_copying$name$,
-    'is_due', $name$outbox_home.outbox_is_copying_due$name$,
-    'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
-    'copy_after', format('make_interval(secs => %L)', seconds));
-
-  RETURN jsonb_build_object(
-    'copying_is_due', outbox_home.outbox_fill($template$EXISTS (
-          SELECT FROM {{copying}} AS copying WHERE copying.slot_name = ANY ({{slots}}::text[]) AND {{is_due}}(copying.*, {{copy_after}}))$template$::text, parts),
-    'decide_copying', outbox_home.outbox_fill(CASE WHEN seconds = 0 THEN $template$
-      -- Every event is to be copied, so the answer "copy" is kept for a minute, as long as copying is due.
-      IF NOT copying_is_due THEN
-        ignored := set_config({{copy_setting}}, 'false', false);
-      ELSIF (current_setting({{copy_setting}}, true) = 'true'
-             AND date_part('epoch', clock_timestamp()) - nullif(current_setting({{decided_at}}, true), '')::bigint BETWEEN 0 AND 60) IS NOT TRUE THEN
-        ignored := set_config({{decided_at}}, floor(date_part('epoch', clock_timestamp()))::bigint::text, false);
-        ignored := set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], {{copy_after}})::text, false);
-      END IF;$template$ ELSE $template$
-      ignored := set_config({{copy_setting}}, CASE WHEN copying_is_due THEN {{needs_copies}}({{slots}}::text[], {{copy_after}})::text ELSE 'false' END, false);$template$
-      END, parts));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_template_copy_decision(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the statements of <table>_write for the mode TRANSIENT, which inserts and deletes each row in one call. The relay
--- reads the insert from the WAL, so the table stays empty. outbox_generate_writers calls this function, and "parts" has the
--- values for the {{placeholders}}.
---
--- The statements form one IF with three branches. Each branch inserts the rows and deletes them again:
---
--- 1. The first branch (with_copies) also stores a safety copy of each event, from which the event can be restored if the
---    slot is lost. Before these statements, the write function checks the slots and decides whether copies are needed. It
---    stores that decision in the PostgreSQL setting that copy_setting names, and the branch runs if that setting is true.
--- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
---    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
--- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
---    PostgreSQL prune the dead rows from the table's page, so that the next insert can reuse the space.
---
--- The first branch is omitted if the outbox never stores copies, so the text of the second branch begins with IF. When the
--- first branch is present, its text ends in the letters ELS, which join that IF to form ELSIF.
---
--- A user's trigger or rule on the table can skip or change a row. After the IF, the statements therefore check that one row
--- was deleted for each event, and fail otherwise.
---
--- The "row form" is the overload of the write function for a single event. Its first branch is written differently:
---
--- - It uses three plain statements, because they cost less than one WITH query.
--- - Its variables are qualified with the block's label, "inserted", so that they cannot be confused with columns that a
---   user has added to the table.
--- - It reads the LSN for the safety copy in the RETURNING clause of the INSERT, before any AFTER trigger on the table runs.
---   This matters because copies are restored in the order of their LSNs. Suppose that the insert of event A fires a trigger
---   that writes event B. If A's LSN were read after the trigger, it could be higher than B's, and B would be restored
---   before A.
---
--- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
--- delete from a table that it considers empty. See
--- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
+-- If the array form finds a taken or repeated ID, it writes its events one by one, which keeps their order.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
-LANGUAGE plpgsql STABLE
+LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
-  with_copies text := '';
-BEGIN
-  parts := parts || jsonb_build_object(
-    'insert', outbox_home.outbox_fill($template$INSERT INTO {{table}} AS outbox ({{columns}}, published_at)
-        SELECT event.*, now()
-        FROM ({{events}}) AS event$template$::text, parts),
-    'delete_inserted', outbox_home.outbox_fill('DELETE FROM {{table}} AS outbox WHERE outbox.ctid = {{inserted_rows}}'::text, parts));
-
-  IF copy_setting IS NOT NULL AND (parts -> 'is_row_form')::boolean THEN
-    -- For one row, three plain statements cost less than a WITH query. The block's label keeps the variables apart from
-    -- columns that a user has added.
-    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN <<inserted>> DECLARE
-      place tid;
-      id uuid;
-      aggregate_id text;
-      event json;
-      lsn pg_lsn;
-    BEGIN
-      -- The copy's LSN is read before an AFTER trigger can write a later event, because recovery orders by it.
-      INSERT INTO {{table}} AS outbox ({{columns}}, published_at) VALUES ($6, $1, $2, $3, $4, $5, now())
-      RETURNING outbox.ctid, outbox.id, outbox.aggregate_id, to_json(outbox.*), pg_current_wal_insert_lsn()
-      INTO inserted.place, inserted.id, inserted.aggregate_id, inserted.event, inserted.lsn;
-
-      -- A safety copy keeps the event in case the slot is lost.
-      IF FOUND THEN
-        {{copy}};
-      END IF;
-
-      IF current_setting('transaction_isolation') = 'serializable' THEN
-        DELETE FROM {{table}} AS outbox WHERE outbox.ctid = inserted.place;
-      ELSE
-        DELETE FROM {{table}} AS outbox WHERE outbox.id = inserted.id;
-      END IF;
-    END;
-    ELS$template$::text,
-      parts || jsonb_build_object(
-        'copy_setting', quote_literal(copy_setting),
-        'copy', outbox_home.outbox_template_copy_at(
-          outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
-  ELSIF copy_setting IS NOT NULL THEN
-    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
-      -- A safety copy keeps the event in case the slot is lost.
-      WITH inserted AS (
-        {{insert}}
-        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
-      stored AS (
-        {{copy}})
-      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
-
-      {{delete_inserted}};
-    ELS$template$::text,
-      parts || jsonb_build_object(
-        'copy_setting', quote_literal(copy_setting), 'copy', outbox_home.outbox_template_copy(outbox, 'inserted'::text)));
-  END IF;
-
-  RETURN outbox_home.outbox_fill($template$
-  -- The relay reads the insert from the WAL, so the row is deleted at once.
-  DECLARE
-    inserted_rows tid[];
-    deleted bigint;
-  BEGIN
-    {{with_copies}}IF current_setting('transaction_isolation') = 'serializable' THEN
-      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
-      WITH inserted AS (
-        {{insert}}
-        RETURNING outbox.ctid AS row)
-      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
-
-      {{delete_inserted}};
-    ELSE
-      {{insert}};
-
-      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
-      DELETE FROM {{table}} AS outbox WHERE outbox.id = {{given_ids}};
+  SELECT outbox_home.outbox_fill(CASE WHEN (parts -> 'is_row_form')::boolean THEN $template$
+  IF current_setting('transaction_isolation') = 'read committed' THEN
+    {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}}) ON CONFLICT ({{key}}) DO NOTHING;
+    IF FOUND THEN
+      RETURN id;
     END IF;
-
-    -- A trigger or a rule can skip or change a row.
-    GET DIAGNOSTICS deleted = ROW_COUNT;
-    {{require_deleted}}
-    RETURN {{id_result}};
-  END;$template$::text, parts || jsonb_build_object('with_copies', with_copies));
-END
+  ELSE
+    BEGIN
+      {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}});
+      IF FOUND THEN
+        RETURN id;
+      END IF;
+    EXCEPTION WHEN unique_violation THEN
+      NULL;
+    END;
+  END IF;
+  -- The ID is taken, so the row gets another one.
+  {{insert}} VALUES (
+    {{new_id}}, $1, $2, $3, $4, jsonb_build_object('__outbox.id', $6, '__outbox.eventId', $6) || $5, {{transient}});
+  -- A trigger or a rule can skip a row.
+  IF NOT FOUND THEN
+    {{refuse_trigger}}, 1::bigint, 0::bigint);
+  END IF;
+  RETURN id;$template$ ELSE $template$
+  DECLARE
+    written uuid[] := '{}';
+    event record;
+  BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' THEN
+      BEGIN
+        WITH inserted AS (
+          {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
+          RETURNING outbox.id)
+        SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+      EXCEPTION WHEN unique_violation THEN
+        NULL;
+      END;
+    ELSIF cardinality(ids) = (SELECT count(DISTINCT given) FROM unnest($1) AS given)
+          AND NOT EXISTS (SELECT FROM {{table}} AS outbox WHERE outbox.id = ANY ($1)) THEN
+      -- An open transaction can still have taken an ID.
+      WITH inserted AS (
+        {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
+        ON CONFLICT ({{key}}) DO NOTHING RETURNING outbox.id)
+      SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+    END IF;
+    -- The row form handles a taken ID, and reports a row that a trigger skips.
+    IF cardinality(written) <> cardinality(ids) THEN
+      FOR event IN SELECT * FROM ({{events}}) AS listed WHERE listed.id <> ALL (written) LOOP
+        PERFORM {{row_form}}(event.aggregate_type, event.aggregate_id, event.event_type, event.payload, event.headers, event.id);
+      END LOOP;
+    END IF;
+    RETURN ids;
+  END;$template$ END::text,
+    parts || jsonb_build_object(
+      'insert', format('INSERT INTO %s AS outbox (%s, transient)', outbox, parts ->> 'columns'),
+      'transient', CASE relkind WHEN 'p' THEN 'NULL::boolean' ELSE 'true' END,
+      'key', CASE relkind WHEN 'p' THEN 'id, created_at' ELSE 'id' END,
+      'row_form', format('%s.%I', relnamespace::regnamespace, relname || CASE relkind WHEN 'p' THEN '_emit' ELSE '_write' END)))
+  FROM pg_class WHERE oid = outbox
 $function$;
 
 COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
@@ -5280,11 +4376,6 @@ COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part 
 -- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
 -- publication. The function does nothing if the outbox is sharded, is read by a polling relay, or already uses another
 -- slot.
---
--- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
--- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded
--- the whole slot to read the unpublished events. That is sufficient proof, and this function records it with
--- outbox_prove_slot.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5309,8 +4400,7 @@ BEGIN
   PERFORM outbox_home.outbox_create(nspname::text, relname::text, adoption.slot_name, adoption.publication_name, 1)
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = adoption.outbox_table;
   UPDATE outbox_home.outbox_registry SET adopted_publication = adoption.publication_name WHERE outbox_table = adoption.outbox_table;
-  -- The whole slot has just been decoded.
-  PERFORM outbox_home.outbox_prove_slot(adoption.slot_name, adoption.publication_name, true);
+  PERFORM outbox_home.outbox_start_baselines(adoption.outbox_table);
 END
 $function$;
 
@@ -5414,6 +4504,112 @@ $function$;
 
 COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
   'Private: queues the events of existing rows, ahead of those that the trigger queues.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
+-- decoding messages. The function only peeks at the changes, so the slot does not advance. outbox_adopt and outboxctl use
+-- it to read undelivered events.
+--
+-- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
+-- logical decoding message, the result has prefix and content.
+--
+-- "reader" is a role with the REPLICATION privilege. PostgreSQL decodes all the changes during the first FETCH from the
+-- cursor, so the function switches to that role only until that FETCH has finished.
+--
+-- The function parses the output of pgoutput, in version 1 of the logical replication protocol. The first byte of a
+-- protocol message gives its type: B is the beginning of a transaction, R describes a table, I is an insert, and M is a
+-- logical decoding message. The comment on each WHEN branch lists the fields of that type in their order. The ELSE branch
+-- ignores the other types.
+CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
+RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET client_encoding = 'UTF8'
+AS $function$
+DECLARE
+  callers_role CONSTANT name := current_user;
+  changes NO SCROLL CURSOR FOR
+    SELECT lsn, data FROM pg_logical_slot_peek_binary_changes(
+      slot::name, upto, NULL, 'proto_version', '1', 'publication_names', quote_ident(publication), 'messages', 'true');
+  columns_of jsonb := '{}'; -- column names by table OID
+  columns text[];
+  message bytea;
+  rest bytea;
+  size integer;
+BEGIN
+  -- The first FETCH decodes everything.
+  EXECUTE format('SET LOCAL ROLE %I', reader);
+  OPEN changes;
+  FETCH changes INTO change_lsn, message;
+  EXECUTE format('SET LOCAL ROLE %I', callers_role);
+
+  WHILE message IS NOT NULL LOOP
+    table_oid := NULL;
+    prefix := NULL;
+    content := NULL;
+    CASE chr(get_byte(message, 0))
+      WHEN 'B' THEN -- final LSN, commit time in microseconds since 2000
+        committed_at := to_timestamp(946684800 + outbox_home.outbox_read_integer(message, 10, 8) / 1e6);
+      WHEN 'R' THEN -- OID, schema, table, replica identity, column count; per column: flags, name, type, modifier
+        rest := substr((outbox_home.outbox_read_string((outbox_home.outbox_read_string(substr(message, 6))).rest)).rest, 4);
+        columns := '{}';
+        WHILE rest <> '' LOOP
+          SELECT substr(field.rest, 9), columns || field.value INTO rest, columns
+          FROM outbox_home.outbox_read_string(substr(rest, 2)) AS field;
+        END LOOP;
+        columns_of := columns_of || jsonb_build_object(outbox_home.outbox_read_integer(message, 2, 4), columns);
+      WHEN 'I' THEN -- OID, 'N', column count; per column: 'n' for NULL, or 't', length, text
+        table_oid := outbox_home.outbox_read_integer(message, 2, 4);
+        IF table_oid = ANY (tables) THEN
+          columns := ARRAY(SELECT jsonb_array_elements_text(columns_of -> table_oid::text));
+          rest := substr(message, 9);
+          column_texts := '{}';
+          FOR i IN 1 .. cardinality(columns) LOOP
+            size := CASE chr(get_byte(rest, 0)) WHEN 't' THEN outbox_home.outbox_read_integer(rest, 2, 4) END;
+            column_texts := column_texts || jsonb_build_object(columns[i], convert_from(substr(rest, 6, size), 'UTF8'));
+            rest := substr(rest, coalesce(6 + size, 2));
+          END LOOP;
+          RETURN NEXT;
+        END IF;
+      WHEN 'M' THEN -- flags, LSN, prefix, length, content
+        IF get_byte(message, 1) = 1 THEN
+          SELECT field.value, substr(field.rest, 5) INTO prefix, content FROM outbox_home.outbox_read_string(substr(message, 11)) AS field;
+          column_texts := NULL;
+          RETURN NEXT;
+        END IF;
+      ELSE -- commit, type, origin, and changes other than inserts
+    END CASE;
+    FETCH changes INTO change_lsn, message;
+  END LOOP;
+  CLOSE changes;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_read_slot(text, text, pg_lsn, name, oid[]) IS 'Private: part of outbox_adopt.';
+
+-- Reads a big-endian integer from a pgoutput message, for outbox_read_slot. The integer has the length "bytes", and starts
+-- at the byte "first", counted from 1. It is unsigned unless it has 8 bytes.
+CREATE FUNCTION outbox_read_integer(data bytea, first integer, bytes integer) RETURNS bigint
+LANGUAGE sql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT ('x' || lpad(encode(substr(data, first, bytes), 'hex'), 16, '0'))::bit(64)::bigint
+$function$;
+
+COMMENT ON FUNCTION outbox_read_integer(bytea, integer, integer) IS 'Private: part of outbox_adopt.';
+
+-- Reads a string that ends with a zero byte from the start of "rest", which is the unread part of a pgoutput message.
+-- Returns the string as "value", and the bytes after the zero byte as "rest". outbox_read_slot calls it.
+CREATE FUNCTION outbox_read_string(INOUT rest bytea, OUT value text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT substr(rest, terminator + 1), convert_from(substr(rest, 1, terminator - 1), 'UTF8')
+  FROM position('\x00'::bytea IN rest) AS terminator
+$function$;
+
+COMMENT ON FUNCTION outbox_read_string(bytea) IS 'Private: part of outbox_adopt.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6051,57 +5247,38 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Moves the bookmarks of a slot's outboxes forward. A "bookmark" is a stored point at which a repeated index search can
--- start (see the table outbox_bookmarks). Without it, each search would have to step over the dead index entries of
--- delivered events. The connector OutboxCdcSource calls this function with each heartbeat, through outbox_cdc_register.
+-- start (see the table outbox_bookmarks). Without it, each query of outbox_status would have to step over the dead index
+-- entries of delivered events. The connector OutboxCdcSource calls this function with each heartbeat, through
+-- outbox_cdc_register.
 --
--- There are searches for four kinds of events:
--- - Fallback rows stay in the outbox table because the slot cannot deliver them. The relay reads them from that table.
--- - Missed rows are unpublished outbox rows that the slot may never have seen, and that the relay will not send.
--- - Held events wait in the table outbox_held, because the relay cannot send them yet.
--- - Spilled events wait in outbox_held too. The command outboxctl spill has moved them there from a stalled slot.
---
--- The function takes these steps:
--- 1. For each outbox, it moves the bookmark of the search for fallback rows. Each shard has its own bookmark for that
---    search.
--- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
---    The connectors of all shards share these bookmarks. Each connector tries to take an advisory lock for the outbox, and
---    skips this step if another connector holds that lock.
--- 3. It moves the slot's bookmark "spilled places", at which outbox_first_spilled starts to search for the slot's first
---    spilled event.
---
--- The bookmarks for held and spilled events are moved only if the table outbox_held is large, because a small table is
--- cheap to search from the beginning.
+-- Each outbox has one bookmark for its pending rows, and one for its held events. A bookmark is moved only if its table is
+-- large, because a small table is cheap to search from the beginning. The connectors of all shards share the bookmarks, so
+-- a connector skips an outbox while another one holds its advisory lock.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  has_held_many CONSTANT boolean := outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_held$name$::regclass);
-  served outbox_home.outbox_shards;
+  small_bytes CONSTANT bigint := 128 * 1024;
+  outbox regclass;
 BEGIN
-  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
-    PERFORM outbox_home.outbox_advance_flag_bookmark(served.outbox_table, served.shards, served.shard);
-    -- The connectors of all shards share the others.
-    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', served.outbox_table::oid::bigint));
-    PERFORM outbox_home.outbox_check_missed(served.outbox_table, true);
-    IF has_held_many THEN
-      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'held'::text, '{parked, queued, topic_denied, topic_missing}'::text[]);
-      PERFORM outbox_home.outbox_advance_held_bookmark(served.outbox_table, 'spilled'::text, '{spilled}'::text[]);
+  FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
+    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint));
+    IF outbox_home.outbox_table_bytes(outbox) > small_bytes THEN
+      PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+    END IF;
+    IF pg_relation_size($name$outbox_home.outbox_held$name$) > small_bytes THEN
+      PERFORM outbox_home.outbox_advance_held_bookmark(outbox);
     END IF;
   END LOOP;
-  IF has_held_many THEN
-    PERFORM outbox_home.outbox_set_bookmark(
-      'spilled places'::text, slot, outbox_home.outbox_held_basis(true), coalesce(outbox_home.outbox_first_spilled(slot), 0)::numeric, false);
-  END IF;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves one of an outbox's bookmarks for the table outbox_held. "of_subject" is the bookmark's name, which is "held" or
--- "spilled". The function searches for the outbox's oldest event that is in one of the given states, and stores that
--- event's commit time as the bookmark. If there is no such event, it stores infinity. outbox_advance_bookmarks calls it.
+-- Moves an outbox's bookmark for the table outbox_held. The function searches for the outbox's oldest held event, and
+-- stores that event's commit time. If there is no such event, it stores infinity. outbox_advance_bookmarks calls it.
 --
 -- The time is stored as a number of seconds, and to_timestamp rounds that number when it is converted back. The function
 -- subtracts a margin of 1 ms, so that the rounded bookmark cannot be later than the event.
@@ -6113,102 +5290,34 @@ COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
 -- 1. If the bookmark is missing, or an event has been added since it was stored, the function does not search. It only
 --    stores the bookmark -infinity, which stands for the beginning.
 -- 2. If no event is added before the next call, that call can use the bookmark, and searches from there.
-CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
+CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $function$
 DECLARE
-  basis CONSTANT text := outbox_home.outbox_held_basis(of_subject = 'spilled');
-  start numeric := outbox_home.outbox_bookmark(of_subject, outbox::oid::text, basis, false);
+  basis CONSTANT text := outbox_home.outbox_held_basis();
+  start numeric := outbox_home.outbox_bookmark('held'::text, outbox::oid::text, basis, false);
 BEGIN
   IF start IS NULL THEN
     start := '-infinity'; -- while events are still being added, a scan would be wasted
   ELSE
     -- The margin covers the rounding of to_timestamp.
     SELECT coalesce(extract(epoch FROM min(committed_at)) - 0.001, 'infinity') INTO start
-    FROM unnest(states) AS kind, LATERAL (
+    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind, LATERAL (
       SELECT committed_at FROM outbox_home.outbox_held
       WHERE outbox_table = outbox AND state = kind AND committed_at >= to_timestamp(start) ORDER BY committed_at LIMIT 1) AS oldest;
   END IF;
-  PERFORM outbox_home.outbox_set_bookmark(of_subject, outbox::oid::text, basis, start, false);
+  PERFORM outbox_home.outbox_set_bookmark('held'::text, outbox::oid::text, basis, start, false);
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
+COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass) IS
   'Private: part of outbox_advance_bookmarks.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
--- outbox_advance_bookmarks and outbox_polling_register call this function.
---
--- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row has a
--- "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the fallback row has been
--- delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
---
--- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
--- LSN is called "settled" if no writer can still commit a flag below it. The function recognizes a settled LSN by the locks
--- on outbox_fallback. A writer takes a RowExclusiveLock on that table before it reads the LSN for its flag, and keeps the
--- lock until its commit is visible.
---
--- The function takes these steps:
--- 1. It reads the LSN of the end of the WAL, and then checks whether another transaction holds a RowExclusiveLock on
---    outbox_fallback. If none does, every flag below that LSN is visible to the next statement, so the LSN is settled.
---    Otherwise, the function uses the settled LSN that an earlier call has stored.
--- 2. It finds the shard's first remaining flag.
--- 3. It checks whether the bookmark is already at the settled LSN of the earlier call, and whether any shard has a flag at
---    or after the bookmark. If the bookmark is at that LSN and there is no such flag, no flag has been added since the
---    earlier call. The function then returns without writing.
--- 4. It stores the settled LSN from step 1, and moves the bookmark to the first flag or to that LSN, whichever is lower.
---
--- The function does nothing if outbox_fallback is small enough to be read cheaply from the beginning. It also does nothing
--- unless the isolation level is READ COMMITTED, because step 2 needs a snapshot that is taken after step 1.
-CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
-AS $function$
-DECLARE
-  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
-  scope CONSTANT text := concat_ws(' ', outbox::oid, shards, shard);
-  basis CONSTANT text := outbox_home.outbox_flag_basis(outbox, shards, shard);
-  start CONSTANT pg_lsn := '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark('flags'::text, scope, basis, true), 0);
-  wal_end CONSTANT numeric := outbox_home.outbox_wal_end() - '0/0';
-  was_settled CONSTANT numeric := outbox_home.outbox_bookmark('settled flags'::text, scope, basis, true);
-  settled numeric := was_settled;
-  first_flag numeric;
-BEGIN
-  IF NOT outbox_home.outbox_needs_bookmarks(flags) OR current_setting('transaction_isolation') <> 'read committed' THEN
-    RETURN;
-  ELSIF NOT EXISTS (
-    SELECT FROM pg_locks
-    WHERE relation = flags AND mode = 'RowExclusiveLock' AND pid IS DISTINCT FROM pg_backend_pid()
-      AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
-  THEN
-    settled := wal_end;
-  END IF;
-
-  SELECT lsn - '0/0' INTO first_flag FROM outbox_home.outbox_fallback
-  WHERE outbox_table = outbox AND lsn >= start AND mod(shard_hash, shards) = shard ORDER BY lsn LIMIT 1;
-  IF first_flag IS NULL AND start - '0/0' = was_settled THEN
-    PERFORM FROM outbox_home.outbox_fallback WHERE outbox_table = outbox AND lsn >= start ORDER BY lsn LIMIT 1;
-    IF NOT FOUND THEN
-      RETURN; -- no shard has got a flag since the previous call
-    END IF;
-  END IF;
-  IF settled IS NOT NULL THEN
-    PERFORM outbox_home.outbox_set_bookmark('settled flags'::text, scope, basis, settled, true);
-  END IF;
-  PERFORM outbox_home.outbox_set_bookmark('flags'::text, scope, basis, least(first_flag, coalesce(settled, start - '0/0')), false);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
-  'Private: moves the bookmark of a shard past its delivered fallback rows.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Moves the bookmark of a polled outbox past its published rows. The bookmark is the value of the column "position" at
--- which the search for unpublished rows starts. The polling relay calls this function through outbox_polling_register.
+-- Moves the bookmark of an outbox past its published rows. The bookmark is the value of the column "position" at
+-- which the search for unpublished rows starts. Both relays call this function when they renew their registration.
 --
 -- Rows can commit out of the order of their positions. Suppose that row 11 has been published while row 10 is still
 -- uncommitted. If the bookmark moved past row 11, the search would miss row 10. The bookmark therefore moves only past
@@ -6280,7 +5389,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
-  'Private: moves the bookmark of a polled outbox past its published rows.';
+  'Private: moves the bookmark of an outbox past its published rows.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6321,91 +5430,30 @@ COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the LSN at which a search for a shard's fallback rows can start. A fallback row is an event that stays in the
--- outbox table because the slot cannot deliver it. Each fallback row has an entry in the table outbox_fallback. That entry
--- is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs. outbox_next_flags,
--- outbox_count_fallback and outbox_prune_polled_flags call this function.
+-- Returns the commit time at which a search for an outbox's held events can start. None of those events was committed
+-- before the returned time. By starting there, the search skips the dead index entries of delivered events.
 --
--- outbox_advance_flag_bookmark stores an LSN below which the shard had no flags when that LSN was stored. This LSN is
--- called the shard's bookmark, and it is normally the result. The bookmark cannot be used if, for example, it has expired,
--- or flags may since have been added below it. The result is then 0/0, so the search starts at the beginning.
---
--- Call this function in the statement that reads the flags, so that the bookmark and the flags are read with the same
--- snapshot.
-CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
+-- The time comes from the bookmark that outbox_advance_held_bookmark has stored. The result is -infinity if there is no
+-- valid bookmark, for example because events have been added since, which may have earlier commit times.
+CREATE FUNCTION outbox_first_held(outbox regclass) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
-  RETURN '0/0'::pg_lsn + coalesce(outbox_home.outbox_bookmark(
-    'flags'::text, concat_ws(' ', outbox::oid, shards, shard), outbox_home.outbox_flag_basis(outbox, shards, shard), false), 0);
+  RETURN coalesce(to_timestamp(outbox_home.outbox_bookmark('held'::text, outbox::oid::text, outbox_home.outbox_held_basis(), false)), '-infinity');
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_first_flag(regclass, integer, integer) IS
-  'Private: an LSN below which a shard has no fallback row.';
+COMMENT ON FUNCTION outbox_first_held(regclass) IS 'Private: a time before which no held event was committed.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the commit time at which a search of the table outbox_held can start. That table stores ("holds") the events that
--- the CDC relay cannot send yet. The search is for the events that belong to the given outbox and have the given state.
--- None of those events was committed before the returned time. By starting at that time, the search skips the dead index
--- entries of delivered events. outbox_count_held, outbox_oldest_held and outbox_held_problem call this function.
---
--- The time comes from a "bookmark", which is a starting point that outbox_advance_held_bookmark has stored. Each outbox has
--- one bookmark for the state "spilled", and one for all other states. An event is spilled if it was moved into the table so
--- that the slot could release its WAL.
---
--- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if the
--- function outbox_bookmark rejects the bookmark. For example, it rejects a bookmark if events have been added since the
--- bookmark was stored, because those events may have earlier commit times.
-CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RETURN coalesce(to_timestamp(outbox_home.outbox_bookmark(
-    CASE state WHEN 'spilled' THEN 'spilled' ELSE 'held' END::text, outbox::oid::text, outbox_home.outbox_held_basis(state = 'spilled'), false)), '-infinity');
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_first_held(regclass, text) IS
-  'Private: a time before which no held event in this state was committed.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Finds a slot's first spilled event in the table outbox_held, and returns the value of its column "place". The result is
--- NULL if the slot has no spilled events. A spilled event is one that outboxctl spill has moved from a stalled slot into
--- that table.
---
--- The column "place" numbers the events in the order in which the slot delivered them, and is negative for spilled events.
--- outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this function.
---
--- Delivered events are deleted from the table, but leave dead entries at the start of its index. To let the search skip
--- those entries, outbox_advance_bookmarks stores a place at which the search can start. That stored place is called a
--- "bookmark", and the function outbox_bookmark reads it. The search starts at the beginning if there is no bookmark, or if
--- the bookmark is out of date, for example because more events have been spilled since it was stored.
-CREATE FUNCTION outbox_first_spilled(slot text) RETURNS bigint
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-AS $function$
-  SELECT place FROM outbox_home.outbox_held
-  WHERE slot_name = slot AND place < 0 AND place >= (
-    SELECT coalesce(outbox_home.outbox_bookmark('spilled places'::text, slot, outbox_home.outbox_held_basis(true), false), -9223372036854775807)::bigint)
-  ORDER BY place LIMIT 1
-$function$;
-
-COMMENT ON FUNCTION outbox_first_spilled(text) IS 'Private: the place of the first spilled event of a slot, or NULL.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start.
+-- Returns the value of the column "position" at which a search for the unpublished rows of an outbox can start.
 -- outbox_advance_waiting_bookmark, outbox_polled_until, and the status queries of outboxctl and the monitor call it.
 --
 -- The result is normally the outbox's bookmark. The bookmark is a stored position below which all rows have been published,
 -- and outbox_advance_waiting_bookmark maintains it. In the following cases, the result is a position before all rows, so
 -- that the search starts at the beginning:
--- - The outbox is not polled.
 -- - The owner of this function does not have the privileges of the outbox's owner.
 -- - outbox_bookmark returns no bookmark, for example because the bookmark has expired, or because unpublished rows may have
 --   appeared before it (see outbox_waiting_basis below).
@@ -6419,7 +5467,7 @@ DECLARE
   beginning CONSTANT bigint := -9223372036854775807;
   start bigint;
 BEGIN
-  IF (outbox_home.outbox_entry(outbox)).relay IS DISTINCT FROM 'polling' OR NOT outbox_home.outbox_is_owned(outbox) THEN
+  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
     RETURN beginning;
   END IF;
   start := outbox_home.outbox_bookmark('waiting'::text, outbox::oid::text, outbox_home.outbox_waiting_basis(outbox), false);
@@ -6431,120 +5479,38 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
-  'Private: a position below which a polled outbox has no unpublished row.';
+  'Private: a position below which an outbox has no unpublished row.';
 
--- Returns the basis of a polled outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
+-- Returns the basis of an outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
 -- is a value that changes whenever unpublished rows may appear before the bookmark. It is stored with the bookmark, and the
--- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
+-- bookmark is ignored if the current basis differs from the stored one. The basis has two parts:
 -- - The file node of the outbox, which changes when the table is truncated or rewritten.
 -- - The file node of the sequence for "position", which changes when the sequence is restarted.
--- - The result of outbox_flag_basis, which changes when recovery restores undelivered events to the outbox table, for
---   example after the loss of a slot. That matters because restored events get low positions. The two arguments -1 make
---   outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    outbox_home.outbox_flag_basis(outbox, -1, -1))
+  SELECT concat_ws(' ', pg_relation_filenode(outbox), pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass))
 $function$;
 
-COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in a polled outbox.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns a value that shows whether the stored starting point of a shard's search for fallback rows is still valid. This
--- value is called the "basis". outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function.
--- It returns NULL on a standby, which cannot read the unlogged table outbox_bookmarks.
---
--- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
--- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's flags starts at a stored LSN,
--- the shard's "bookmark". The search would miss a flag that is later added below the bookmark. The bookmark is therefore
--- stored together with the basis, and is ignored once the basis has changed.
---
--- The basis changes as follows:
--- 1. A transaction writes a flag with an old LSN. That happens when recovery restores an undelivered event to the outbox
---    table, either from a slot or from the event's copy in outbox_copies. It also happens when outbox_cdc_register
---    renumbers the flags that come from another server.
--- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
--- 3. This function concatenates the random values of the outbox's shards, so its result changes.
---
--- The function leaves out the values of the other shards in the same "division", that is, with the same number of shards.
--- Suppose that the given shard is shard 0 of 2. Shard 1 of 2 has no aggregates in common with it, so a flag that was added
--- for shard 1 cannot concern the given shard. The value of shard 1 is therefore left out. If the outbox once had 3 shards,
--- those shards can have aggregates in common with the given shard, so their values are included.
-CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-AS $function$
-BEGIN
-  IF pg_is_in_recovery() THEN
-    RETURN NULL;
-  END IF;
-  RETURN (
-    SELECT coalesce(string_agg(basis, ' ' ORDER BY scope), '') FROM outbox_home.outbox_bookmarks
-    WHERE subject = 'old flags' AND starts_with(scope, outbox::oid || ' ')
-      -- Only another shard of the same division cannot have added flags for this one.
-      AND (scope = concat_ws(' ', outbox::oid, shards, shard) OR split_part(scope, ' ', 2) <> shards::text));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: the basis of the bookmarks in outbox_fallback.';
+COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the bookmark in an outbox.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns a text that changes whenever events may have been added to the table outbox_held. This text is called the
--- "basis". The functions that read or move the table's bookmarks call this function, to find out whether a bookmark is out
--- of date.
+-- "basis". An added event can lie before a bookmark, so a bookmark is ignored once its basis has changed.
 --
--- outbox_held stores two kinds of event. A "held" event is one that the CDC relay cannot send yet. A "spilled" event is one
--- that outboxctl spill has moved out of a stalled slot, to release WAL.
---
--- Some queries repeatedly scan an index of outbox_held for the first held or spilled event, for example in the order of
--- commit time. Delivered events leave dead entries at the start of the index. A "bookmark" stores a point after those dead
--- entries, at which the next scan can start. However, the scan would then miss an event that is later added before that
--- point. Each bookmark is therefore stored with the basis of that moment. A reader ignores the bookmark if the stored basis
--- differs from the current one.
---
--- Held events and spilled events have separate bookmarks, and is_spilled selects the basis for the spilled events. The
--- basis has two parts:
---
--- - The table's file node, which changes when the table is truncated or rewritten.
--- - The sum of last_place over all slots. The column outbox_held.place numbers a slot's events in order, and last_place is
---   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
---
--- The basis does not change when a stored event gets another state, for example when an event that has failed is queued for
--- a retry. Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes
--- from held to spilled or back.
-CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
+-- The basis consists of the table's file node, which changes when the table is truncated or rewritten, and the sum of the
+-- last places that the slots have given out. An event that only gets another state keeps its commit time, and so cannot
+-- move before a bookmark.
+CREATE FUNCTION outbox_held_basis() RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', CASE WHEN is_spilled
-    THEN (SELECT sum(last_place) FROM outbox_home.outbox_spills)
-    ELSE (SELECT sum(last_place) FROM outbox_home.outbox_held_slots) END)
+  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', (SELECT sum(last_place) FROM outbox_home.outbox_held_slots))
 $function$;
 
-COMMENT ON FUNCTION outbox_held_basis(boolean) IS 'Private: the basis of the bookmarks in outbox_held.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether a table is large enough to need bookmarks. A bookmark is a stored point at which a repeated scan of the
--- table can start, so that the scan does not have to step over deleted rows (see the table outbox_bookmarks).
---
--- A table of up to 128 kB is cheap to read from the beginning. That size includes the deleted rows that VACUUM has not
--- removed. The functions that maintain bookmarks call this function, and skip their work for such a small table.
-CREATE FUNCTION outbox_needs_bookmarks(scanned regclass) RETURNS boolean
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RETURN pg_relation_size(scanned) > 128 * 1024;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_needs_bookmarks(regclass) IS
-  'Private: false for a table that is cheap to read, together with its deleted rows.';
+COMMENT ON FUNCTION outbox_held_basis() IS 'Private: the basis of the bookmarks in outbox_held.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6590,30 +5556,6 @@ COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Makes the next search for a shard's fallback rows start at the beginning. If the argument "shards" is 0, the call applies
--- to all shards of the outbox.
---
--- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
--- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags normally starts at a stored LSN,
--- the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and outbox_cdc_register can write
--- flags below the bookmark, so they call this function afterwards.
---
--- The function does not change the bookmark itself. It only stores a new random value for the shard, from which
--- outbox_flag_basis derives a string, the "basis". Each bookmark is saved together with the basis of that time. The next
--- search finds that the current basis differs from the saved one, and therefore ignores the bookmark.
-CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass, shards integer, shard integer) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_set_bookmark(
-    'old flags'::text, concat_ws(' ', outbox::oid, shards, shard), gen_random_uuid()::text, NULL::numeric, true)
-$function$;
-
-COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass, integer, integer) IS
-  'Private: makes the next search for fallback rows start at the beginning. With 0 shards, that goes for all.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Waits until the open transactions that have written to the tables in "added" have ended. To do so, it locks those tables
 -- against writers. admin/2_publication.sql and outbox_queue_backlog call it in the transaction in which they have added the
 -- tables to a publication. The locks last until the caller commits.
@@ -6631,7 +5573,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   version CONSTANT integer := current_setting('server_version_num');
-  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
+  deadline CONSTANT timestamptz := clock_timestamp() + coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '60s')::interval;
   busy regclass;
 BEGIN
   IF added IS NULL OR mod(version, 10000) >= (CASE version / 10000 WHEN 14 THEN 18 WHEN 15 THEN 13 WHEN 16 THEN 9 WHEN 17 THEN 5 ELSE 0 END) THEN
@@ -6664,87 +5606,42 @@ COMMENT ON FUNCTION outbox_await_writers(regclass[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes a heartbeat for a slot, and records what the calling connector supports. OutboxCdcSource calls this function at
--- each heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and
--- an operator can call it manually. The argument "acknowledged" is the acknowledged time, which is the time up to which
--- Kafka has acknowledged every record.
+-- Writes a heartbeat for a slot. OutboxCdcSource calls this function at each heartbeat interval, also while it has no slot
+-- and reads the outboxes from their tables. "acknowledged" is the time up to which Kafka has acknowledged every record.
 --
--- A connector may have to handle three kinds of stored events:
--- - A safety copy is a row of outbox_copies, from which an event can be restored if the slot is lost.
--- - A spilled event is one that "outboxctl spill" has moved from a stalled slot into outbox_held, to release WAL. To spill
---   a slot is to move its events in this way.
--- - A held event is one that the connector has stored in outbox_held, because it cannot send the event yet.
+-- The setting outbox.parks of the caller's transaction says whether the connector sends held events. The function records
+-- that in outbox_held_slots.
 --
--- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
--- setting.
--- - outbox.healthy_age is the greatest age that the acknowledged time can reach while the connector is healthy. Only a
---   connector that deletes the safety copies of delivered events sets it.
--- - outbox.parks is set only by a connector that sends spilled events. The value is true if the connector also sends
---   ("releases") held events once they can be delivered, and false if it does not.
---
--- After it has checked that the slot exists, the function takes these steps:
--- 1. It records in outbox_spills.is_served whether the connector sends spilled events, and in outbox_held_slots.is_served
---    whether the connector sends held events. A slot can be spilled only while outbox_spills.is_served is true. An
---    operator's call never sets that column to false, because spilling must remain possible while the connector is down.
--- 2. It discards any stored times that lie in the future because the server's clock was set back. After the clock was set
---    back, "acknowledged" can still be a time from the old clock. The function therefore ignores that argument until the
---    slot has confirmed a heartbeat with a time from the new clock.
--- 3. It handles the safety copies, in one of two ways. If outbox.healthy_age is set, the function stores the acknowledged
---    time, and writers store safety copies whenever that time is too old. If a connector calls without outbox.healthy_age,
---    that connector would never delete the copies. The function therefore makes writers stop storing copies, and processes
---    a batch of the existing copies itself. A copy is restored if the slot has lost its event, and deleted if its event has
---    been delivered.
--- 4. It deletes the heartbeats that are older than the newest heartbeat that the slot has confirmed. It then inserts the
---    new heartbeat.
+-- It also deletes the heartbeats that the connector has passed, and those that lie in the future because the server's
+-- clock was set back. After such a change, "acknowledged" can still be a time from the old clock, and is then ignored.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
+  beats_at CONSTANT timestamptz := clock_timestamp();
+  reached CONSTANT timestamptz := CASE WHEN acknowledged <= beats_at THEN acknowledged END;
   read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
-  -- Only a connector that deletes safety copies sets it.
-  declared_age CONSTANT interval := nullif(current_setting('outbox.healthy_age', true), '');
-  is_from_relay CONSTANT boolean := acknowledged IS NOT NULL OR current_setting('application_name') ~ '^(outbox-cdc|Debezium)'
-    OR outbox_home.outbox_slot_skip(slot) IS NOT NULL;
 BEGIN
-  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database()) THEN
+  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database())
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_baselines WHERE slot_name = slot) THEN
     RAISE EXCEPTION USING
       ERRCODE = 'undefined_object',
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
       HINT = 'Pass the value of the connector''s slot.name.';
   END IF;
-  -- The setting is true for a connector that releases held events, and false for one that sends only spilled ones.
-  -- An operator's call must not end spilling while the connector is away.
-  UPDATE outbox_home.outbox_spills SET is_served = NOT is_served
-  WHERE slot_name = slot AND is_served <> (coalesce(current_setting('outbox.parks', true), '') <> '') AND (NOT is_served OR is_from_relay);
   UPDATE outbox_home.outbox_held_slots SET is_served = NOT is_served
   WHERE slot_name = slot AND is_served <> (current_setting('outbox.parks', true) IS NOT DISTINCT FROM 'true');
-  PERFORM outbox_home.outbox_forget_future_times(slot);
-  -- After the clock was set back, the slot first has to confirm a heartbeat with the new time.
-  IF EXISTS (
-    SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot AND acknowledged_at = '-infinity' AND (read_until >= enabled_at) IS NOT TRUE)
-  THEN
-    acknowledged := NULL;
-  END IF;
-  IF declared_age IS NOT NULL THEN
-    PERFORM outbox_home.outbox_note_acknowledged(slot, declared_age, CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END);
-  ELSIF is_from_relay THEN
-    UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND healthy_age IS NOT NULL;
-    IF outbox_home.outbox_has_copies(slot) THEN
-      PERFORM outbox_home.outbox_cdc_settle_copies(slot, 10000);
-    END IF;
-  END IF;
-  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at < read_until;
+  DELETE FROM outbox_home.outbox_heartbeat
+  WHERE slot_name = slot AND (beat_at < greatest(read_until, reached) OR beat_at > beats_at);
   INSERT INTO outbox_home.outbox_heartbeat (slot_name, beat_at, lsn, system_identifier, acknowledged)
-  SELECT slot, clock_timestamp(), pg_current_wal_insert_lsn() - '0/0', system_identifier,
-         CASE WHEN acknowledged <= clock_timestamp() THEN acknowledged END
-  FROM pg_control_system()
+  SELECT slot, beats_at, outbox_home.outbox_wal_end() - '0/0', system_identifier, reached FROM pg_control_system()
   ON CONFLICT DO NOTHING;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_beat(text, timestamp with time zone) IS
-  'Writes a heartbeat for a slot and prunes the older confirmed ones. OutboxCdcSource calls it; with Debezium''s own class, call it from heartbeat.action.query. A heartbeat counts as delivered once the slot has confirmed it, after the worker''s next offset flush. OutboxCdcSource also passes `acknowledged`, the time up to which Kafka has acknowledged every record. outbox_status uses it, and it tells writers when to store safety copies.';
+  'Writes a heartbeat for a slot and prunes the older delivered ones. OutboxCdcSource calls it, and passes as `acknowledged` the time up to which Kafka has acknowledged every record. outbox_status uses that time.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6763,28 +5660,29 @@ DECLARE
   heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
   code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
 BEGIN
-  IF code NOT IN ('publication_incomplete', 'publication_unread', 'slot_unproven') THEN
+  IF code NOT IN ('publication_incomplete', 'publication_unread') THEN
     RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
-    RETURN;
+  ELSE
+    RETURN QUERY
+    SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
+    UNION ALL
+    SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
+    UNION ALL
+    SELECT 'outbox', home.nspname || '.' || class.relname
+    FROM outbox_home.outbox_registry
+    JOIN pg_class AS class ON class.oid = outbox_table
+    JOIN pg_namespace AS home ON home.oid = class.relnamespace
+    WHERE outbox_home.outbox_is_published(outbox_table, publication);
   END IF;
+
   RETURN QUERY
-  SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
-  UNION ALL
-  SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
-  UNION ALL
-  SELECT 'outbox', home.nspname || '.' || class.relname
-  FROM outbox_home.outbox_registry
-  JOIN pg_class AS class ON class.oid = outbox_table
-  JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE outbox_home.outbox_is_published(outbox_table, publication)
-  UNION ALL
   SELECT finding.*
   FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
   LATERAL (VALUES
     ('publication.name', CASE WHEN shard.publication_name <> publication
-      THEN format('the writers of %s rely on slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
+      THEN format('%s is registered for slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
     ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
-      THEN format('The fallback rows of %s cannot be published, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      THEN format('The delivered rows of %s cannot be deleted or marked, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
       ELSE outbox_home.outbox_relay_problem(outbox_table) END),
     ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
   WHERE shard.slot_name = slot AND finding.detail IS NOT NULL
@@ -6797,376 +5695,51 @@ COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records in outbox_slots.relay_lsn that the relay is about to confirm an LSN to its slot. OutboxCdcSource and outboxctl
--- spill must call this function before each confirmation.
+-- Records that the relay is about to confirm an LSN to its slot, so that the baselines stay valid. A baseline that the slot
+-- has already passed is left as it is, because another program has moved the slot.
 --
--- As long as only these two callers advance the slot, the slot's confirmed position is never ahead of relay_lsn. If the
--- slot is ahead, another program is assumed to have recreated or advanced it, so the slot has skipped events. Updating
--- relay_lsn would hide such a skip. This function therefore first calls outbox_note_slot_skip, which checks for a skip and
--- records the loss of events.
+-- The commit is flushed, and so are all earlier commits. The relay therefore also calls this function with NULL, before it
+-- sends rows that it has read from a table. A writer may have committed those rows asynchronously.
 CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT outbox_home.outbox_note_slot_skip(slot);
-  UPDATE outbox_home.outbox_slots
-  SET relay_lsn = greatest(relay_lsn, lsn, (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot))
-  WHERE slot_name = slot AND (relay_lsn >= lsn) IS NOT TRUE;
+  UPDATE outbox_home.outbox_baselines
+  SET confirmed_lsn = CASE
+    WHEN confirmed_lsn >= (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot) THEN greatest(confirmed_lsn, lsn)
+    ELSE confirmed_lsn END
+  WHERE slot_name = slot
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_confirm(text, pg_lsn) IS
-  'Private: OutboxCdcSource calls it before it confirms an LSN to the slot.';
+  'Private: OutboxCdcSource calls it before it confirms an LSN, and before it sends rows from a table.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Calls outbox_cdc_confirm, which records that the connector is about to confirm an LSN to its slot. This function also
--- stores in outbox_reads how far the connector has read each outbox.
---
--- A probe is a test row with which the connector, OutboxCdcSource, checks that inserts arrive through its slot. If the
--- connector uses probes, it calls this function instead of calling outbox_cdc_confirm directly.
---
--- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
--- arrived through the slot.
---
--- The function can also clear outbox_reads.lost_lsn. When the connector reports that a probe has not arrived through the
--- slot, that column is set to the current end of the WAL. While the column is set, writers leave their events in the outbox
--- table as fallback rows. This function clears the column in two cases:
--- - A row or probe from that LSN or later has arrived, which shows that the slot delivers the outbox's rows again.
--- - lost_lsn lies beyond the end of the WAL, so it must come from another server or timeline.
-CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
-  INSERT INTO outbox_home.outbox_reads AS reads (slot_name, outbox_table, relay_lsn, read_lsn)
-  SELECT slot, shard.outbox_table, known.relay_lsn, coalesce(given.read_lsn, '0/0')
-  FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
-  LEFT JOIN unnest(outboxes, read_lsns) AS given (outbox, read_lsn) ON given.outbox = shard.outbox_table
-  WHERE slot_name = slot AND shard.relay IN ('cdc', 'switching') AND outbox_home.outbox_is_owned(shard.outbox_table)
-  ON CONFLICT (slot_name, outbox_table) DO UPDATE
-  SET relay_lsn = excluded.relay_lsn, read_lsn = excluded.read_lsn,
-      lost_lsn = CASE WHEN reads.lost_lsn > excluded.read_lsn AND reads.lost_lsn <= pg_current_wal_insert_lsn() THEN reads.lost_lsn END;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_confirm_reads(text, pg_lsn, oid[], pg_lsn[]) IS
-  'Private: outbox_cdc_confirm, with the newest row that OutboxCdcSource has read from each outbox.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Cleans up fallback rows that the CDC relay does not have to read again. A fallback row is an event that stays in the
--- outbox table because the slot cannot deliver it. The connector OutboxCdcSource calls this function when Kafka has
--- acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
---
--- Each fallback row has a "flag", which is a row of outbox_fallback that marks the outbox row as a fallback row. The
--- arguments "lsns", "positions" and "ids" are parallel arrays that identify the flags. The function works in four steps:
---
--- 1. It refuses the table "outbox" unless that table is a registered outbox that belongs to the function's owner. The
---    function runs with its owner's privileges, and so do the triggers that it fires. Without this check, a caller could
---    pass another table, and have that table's triggers run with those privileges.
--- 2. It deletes the flags.
--- 3. It deletes the outbox rows of those flags, except for rows that were written in the mode RETAINED.
--- 4. It sets published_at of the RETAINED rows. It skips a row whose event is in outbox_held, because that event has not
---    reached Kafka yet. outbox_cdc_held_outcomes sets published_at when the held event is delivered.
---
--- The function never changes an outbox row that had no flag when the function was called.
---
--- Each flag and each outbox row is looked up by its key instead of with a join. With a join, outdated statistics could make
--- the planner read the whole backlog of fallback rows.
-CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
-RETURNS void
-LANGUAGE plpgsql
-SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-BEGIN
-  -- The triggers of any other table would run with this function's privileges.
-  IF outbox_home.outbox_entry(outbox) IS NULL OR NOT outbox_home.outbox_is_owned(outbox) THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'wrong_object_type',
-      MESSAGE = format('%s is not a registered outbox of %I.', outbox, current_user),
-      HINT = 'Run admin/1_roles.sql for it.';
-  END IF;
-  -- Each row is looked up by its key. With a join, outdated statistics can make the planner read the whole backlog.
-  EXECUTE format(
-    'WITH unflagged AS (
-       DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
-         SELECT flag.ctid FROM unnest($2, $3, $4) AS given (lsn, position, id), LATERAL (
-           SELECT ctid FROM %1$s WHERE (outbox_table, lsn, position, id) = ($1, given.lsn, given.position, given.id) OFFSET 0) AS flag))
-       RETURNING position, id, retained),
-     marked AS (
-       UPDATE %2$s AS event SET published_at = now()
-       WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE retained)) AND num_nulls(published_at) = 1
-         AND ((id, position) IN (SELECT id, position FROM unflagged WHERE retained)) IS TRUE
-         AND NOT EXISTS (
-           SELECT FROM %3$s AS held
-           WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint AND held.place + 0 > 0 OFFSET 0))
-     DELETE FROM %2$s
-     WHERE id = ANY (ARRAY(SELECT id FROM unflagged WHERE NOT retained))
-       AND ((id, position) IN (SELECT id, position FROM unflagged WHERE NOT retained)) IS TRUE',
-    $name$outbox_home.outbox_fallback$name$, outbox, $name$outbox_home.outbox_held$name$)
-  USING outbox, lsns, positions, ids;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) IS
-  'Private: deletes fallback rows that Kafka has acknowledged or that are held, or marks them if they are retained and not held. It never changes an unflagged row.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. A fallback row is
--- an event that stays in the outbox table because the slot cannot deliver it. The rows are found by their flags. A flag is
--- a row of outbox_fallback that marks an outbox row as a fallback row. Each result names the outbox table, the flag's LSN,
--- and the position and ID of the outbox row.
---
--- Fallback rows have to be published before newer events, so OutboxCdcSource calls this function before it sends new
--- changes from the slot. These calls almost never find a flag. The function therefore first checks whether outbox_fallback
--- is empty, and returns at once if it is. That check is cheap only if the table is small on disk, including its deleted
--- rows, so the function skips the check for a larger table.
-CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
-RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-SET plan_cache_mode = force_generic_plan
-SET jit = off
-AS $function$
-DECLARE
-  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
-BEGIN
-  -- The connector calls this before it hands over new changes, and there is almost never a flag.
-  IF NOT outbox_home.outbox_needs_bookmarks(flags) THEN
-    PERFORM FROM outbox_home.outbox_fallback LIMIT 1;
-    IF NOT FOUND THEN
-      RETURN;
-    END IF;
-  END IF;
-  RETURN QUERY
-  SELECT home.nspname, class.relname, flag.lsn, flag.position, flag.id
-  FROM outbox_home.outbox_shards AS served
-  JOIN pg_class AS class ON class.oid = served.outbox_table
-  JOIN pg_namespace AS home ON home.oid = class.relnamespace,
-  outbox_home.outbox_next_flags(served.outbox_table, served.shards, served.shard, max_rows) AS flag
-  WHERE served.slot_name = slot AND served.relay <> 'polling' AND pg_has_role(class.relowner, 'USAGE')
-    AND outbox_home.outbox_is_published(served.outbox_table, publication)
-  ORDER BY flag.lsn, flag.position LIMIT max_rows;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
-  'Private: the oldest fallback rows that the connector of a slot has to publish.';
-
--- Returns the oldest flags of one shard of an outbox, for outbox_cdc_fallback. "shards" is the number of shards, and
--- "shard" selects one of them.
---
--- The function disables sorting, so that the planner reads the flags in the order of the index. The table is normally
--- empty, but an outage of the slot can fill it with flags while its statistics still show an empty table. With those
--- statistics, the planner would choose to sort all flags.
-CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp SET enable_sort = off
-AS $function$
-BEGIN
-  RETURN QUERY
-  SELECT * FROM outbox_home.outbox_fallback
-  WHERE outbox_table = outbox AND lsn >= (SELECT outbox_home.outbox_first_flag(outbox, shards, shard)) AND mod(shard_hash, shards) = shard
-  ORDER BY outbox_table, lsn, position LIMIT max_rows;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'Private: part of outbox_cdc_fallback.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the latest commit time at which a logical decoding message is accepted as an event for the given slot. A writer
--- can emit an event as such a message, instead of inserting a row. Messages have to be checked because every slot receives
--- every message, and any role can write a message. The connector, outboxctl spill and the recovery of a slot call this
--- function.
---
--- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. Suppose that this table is
--- registered with the given slot, or is in the given publication. The result is then based on the column messages_until of
--- outbox_registry:
--- - While the relay is configured to read messages, the result is infinity, so every message is accepted.
--- - If the relay is reconfigured to read no messages, the write functions stop writing them. But open transactions
---   can still commit messages that they wrote earlier. The result is then the deadline for those commits.
--- - If the relay has never read messages, or the table is in the publication but not in the registry, the result is
---   1970-01-01, so no message is accepted.
---
--- If the table is neither registered with the slot nor in the publication, it belongs to another relay, and the result is
--- -infinity. If the prefix names no table, the result is NULL.
-CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT max(CASE WHEN entry.slot_name = slot OR outbox_home.outbox_is_published(class.oid::regclass, publication)
-                  THEN coalesce(entry.messages_until, '1970-01-01') ELSE '-infinity' END)
-  FROM pg_class AS class
-  JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  LEFT JOIN (
-    SELECT outbox_table, slot_name, greatest(messages_until, '1970-01-01') AS messages_until FROM outbox_home.outbox_registry
-  ) AS entry ON entry.outbox_table = class.oid
-  WHERE class.relkind IN ('r', 'p') AND prefix = concat('outbox.', home.nspname, '.', class.relname)
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
-  'Private: the latest commit time of a message with this prefix that writers may have emitted for the slot. -infinity if its table belongs to another relay, NULL if it names no table.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether a connector's stored offset dates from before the retirement of the connector's slot. To retire a slot is
--- to drop it on purpose, after its undelivered events have been saved in database tables. The table outbox_retirements
--- records each retirement.
+-- Returns whether a connector's stored offset dates from before its slot was last dropped for good.
 --
 -- OutboxCdcSource calls this function when the current slot does not contain the transaction of the stored offset. The
--- connector has to find out whether the database has lost that transaction, for example in a restore. A result of true
--- means that the transaction committed before the retirement. A database that has the row in outbox_retirements also has
--- every earlier commit, so the transaction was not lost. It merely belongs to the retired slot, and the connector ignores
--- the offset.
+-- connector has to find out whether the database has lost that transaction, for example in a restore. A database that has
+-- the record of the drop also has every earlier commit. If the result is true, the transaction was therefore not lost, and
+-- the connector ignores the offset.
 --
--- "commit_lsn" and "committed_at" describe that transaction's commit. The database may have moved to another server, for
--- example through a restore, and "commit_lsn" could then belong to the WAL of either server. The function therefore
--- compares the time as well as the LSN.
-CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
+-- The database may have moved to another server, and "commit_lsn" could then belong to the WAL of either server. The
+-- function therefore compares the time as well as the LSN.
+CREATE FUNCTION outbox_cdc_precedes_drop(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT EXISTS (SELECT FROM outbox_home.outbox_retirements WHERE slot_name = slot AND commit_lsn <= wal_end AND committed_at <= retired_at)
+  SELECT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND commit_lsn <= dropped_lsn AND committed_at <= dropped_at)
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_precedes_retirement(text, pg_lsn, timestamptz) IS
-  'Private: whether a stored offset belongs to a slot that has been retired, whose undelivered events are in the tables.';
+COMMENT ON FUNCTION outbox_cdc_precedes_drop(text, pg_lsn, timestamptz) IS
+  'Private: whether a stored offset belongs to a slot that was dropped for good.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes a probe into an outbox, by inserting a row and deleting it at once. OutboxCdcSource calls this function, and then
--- checks that the insert arrives through the slot. The connector drops the probe instead of publishing it.
---
--- The result "probe" is the ID of the row. If the table accepts no probe, "refusal" gives the reason instead. Both are NULL
--- if no probe was written but a later attempt may succeed, for example because the table was locked.
---
--- 1. The function writes nothing if the slot is not registered for this outbox, or if outbox_slot_check reports a fault of
---    the slot. The one exception is the fault probe_lost, which means that an earlier probe did not arrive. Despite that
---    fault, the function writes a new probe, because the arrival of the new probe would show that the fault has ended.
--- 2. The function returns a refusal if the table or one of its partitions has a rule, or has a trigger for INSERT or
---    DELETE. Such triggers and rules would run for the probe, and could pass it on as an event. The trigger outbox_notify
---    is allowed, because it only wakes a polling relay. In pg_trigger.tgtype, the bit with the value 4 stands for INSERT,
---    and the bit with the value 8 for DELETE.
--- 3. The function inserts the probe with an aggregate ID that belongs to the slot's shard.
---
--- The probe has 0 in the column "position", whereas an ordinary insert takes that value from the outbox's sequence. The
--- connector watches this sequence, and writes a probe when the sequence has advanced although no rows have arrived. If a
--- probe advanced the sequence too, each probe would make the connector write another one.
-CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET lock_timeout = '100ms'
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-DECLARE
-  served outbox_home.outbox_shards;
-BEGIN
-  SELECT * INTO served FROM outbox_home.outbox_shards
-  WHERE outbox_table = outbox AND slot_name = slot AND relay IN ('cdc', 'switching') AND outbox_home.outbox_is_owned(outbox);
-  IF NOT FOUND OR outbox_home.outbox_slot_check(outbox, slot, served.publication_name, served.row_filter) <> 'probe_lost' THEN
-    RETURN;
-  END IF;
-  -- They would run for the probe, and could pass it on. 4 is INSERT, and 8 DELETE.
-  SELECT format('it has the trigger or rule %I', name) INTO refusal
-  FROM (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox)) AS tree (relation),
-  LATERAL (
-    SELECT tgname FROM pg_trigger
-    WHERE tgrelid = relation AND NOT tgisinternal AND tgenabled IN ('O', 'A') AND tgtype & 12 <> 0 AND tgname <> 'outbox_notify'
-    UNION ALL SELECT rulename FROM pg_rewrite WHERE ev_class = relation) AS found (name)
-  LIMIT 1;
-  IF FOUND THEN
-    RETURN;
-  END IF;
-
-  probe := outbox_home.outbox_uuidv7();
-  -- It takes no position, because the connector probes when the sequence has moved.
-  EXECUTE format(
-    $sql$INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload, published_at, position) OVERRIDING SYSTEM VALUE
-    SELECT $1, 'outbox-probe', number::text, 'org.outboxconnect.Probe', '{}', now(), 0 FROM generate_series(1, 2000) AS number
-    WHERE mod(hashtextextended(number::text, 0) & 9223372036854775807, $2) = $3 LIMIT 1$sql$, outbox)
-  USING probe, served.shards, served.shard;
-  EXECUTE format('DELETE FROM %s WHERE id = $1', outbox) USING probe;
-EXCEPTION
-  WHEN lock_not_available OR deadlock_detected OR undefined_table THEN
-    probe := NULL;
-  WHEN OTHERS THEN
-    probe := NULL;
-    refusal := format('the insert failed: %s (SQLSTATE %s)', SQLERRM, SQLSTATE);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
-  'Private: inserts and deletes a row that OutboxCdcSource drops. Returns its ID, or why the table accepts none, or neither if a later attempt may succeed.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records that a probe did not arrive through the slot. A probe is a test row that the connector inserts into an outbox, to
--- check that the slot delivers the outbox's inserts. A slot that has skipped a probe may have skipped real events too.
---
--- OutboxCdcSource calls this function. "since" describes in words the point from which rows may be missing, and becomes
--- part of the warning in step 1. Steps 2 and 4 use "fallback rows", which are events that the connector reads from the
--- outbox table instead of the slot.
---
--- 1. The function reports a possible gap, by storing a warning in outbox_registry. Several probes can be lost in a row,
---    without any row or probe arriving in between. The function then keeps the first report, because that report has the
---    earlier start of the gap.
--- 2. It sets outbox_copying.read_from to the end of the WAL. The slot is trusted to deliver only the events after
---    read_from. Every earlier event that has a safety copy (a backup in the table outbox_copies) will therefore be restored
---    as a fallback row.
--- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
---    has seen. Without the row, every event that is not marked as published counts as missed. For the same reason,
---    it makes the outbox's baseline in outbox_baselines infinite.
--- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
---    the slot.
-CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  -- While the fault lasts, the first report has the earlier start.
-  UPDATE outbox_home.outbox_registry
-  SET possible_gap = format('slot "%s" skipped a probe, and may have skipped every row of %s since %s', slot, outbox, since),
-      possible_gap_at = clock_timestamp()
-  WHERE outbox_table = outbox AND (possible_gap IS NULL OR NOT EXISTS (
-    SELECT FROM outbox_home.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
-  UPDATE outbox_home.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
-  DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
-  UPDATE outbox_home.outbox_baselines SET baseline = NULL, history_until = NULL WHERE slot_name = slot AND outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
-  SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM outbox_home.outbox_slots WHERE slot_name = slot
-  ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, lost_lsn = excluded.lost_lsn;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_probe_lost(text, regclass, text) IS
-  'Private: records a possible gap, makes every unpublished row count as missed, and makes writers store fallback rows.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Registers OutboxCdcSource as the relay of a slot's outboxes, and records changes that were made without the connector's
--- knowledge. The connector calls this function at startup, and again at its periodic checks. "messages" says whether the
--- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
--- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
---
--- The steps below use these terms:
---
--- - A possible gap is a warning in the view outbox_status that some events may never reach Kafka.
--- - A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
--- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
---   fallback row before any change at or after that LSN.
--- - A flag is inherited if it comes from a restored dump or an upgraded cluster. Its LSN then belongs to another WAL, and
---   cannot be compared with this server's LSNs.
--- - A bookmark is a row of outbox_bookmarks. It records how far a repeated scan of a table has got, so that the next scan
---   need not start at the beginning.
+-- Registers OutboxCdcSource as the relay of a slot's outboxes. The connector calls this function at startup, and again at
+-- its periodic checks. "carries_bytes" says whether the connector can publish binary payloads and tombstones. If it is
+-- NULL, the value that an earlier call has recorded stays unchanged.
 --
 -- The function takes these steps:
 --
@@ -7174,121 +5747,66 @@ EXECUTE pg_catalog.replace($source$
 --    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
 --    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It can also record a possible gap if the slot has skipped WAL that the relay never
---    confirmed (see outbox_note_slot_skip). It then stores the connector's publication and the server's identity in
---    outbox_slots.
--- 3. It gives new LSNs to the inherited flags. The fallback rows of those flags are older than everything in this server's
---    WAL, so the flags get the lowest LSNs, in their existing order. Finding the inherited flags takes a scan of
---    outbox_fallback. If that table is large, the function stores a bookmark to show that this server has examined the
---    flags, and later calls skip the scan.
--- 4. For each outbox, it records a possible gap if the publication has been changed or recreated.
--- 5. It records the outbox's kind of relay, and the payloads that the connector supports. It takes a lock before it changes
---    the kind of relay, because a polling relay may be registering at the same time.
--- 6. It records a baseline in outbox_marks, if the outbox has no baseline yet and its slots work. The baseline is a value
---    of the outbox's column "position". Every row with a higher position reaches the slot, whereas the other rows may be
---    older than the slot. outbox_status needs the baseline to count the rows that the slot has missed.
--- 7. It calls outbox_advance_bookmarks, which moves the bookmarks of other repeated scans forward, such as the bookmark of
---    the search for fallback rows.
-CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots.
+-- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
+-- 4. It moves the bookmarks of repeated scans forward.
+CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   cluster CONSTANT text := outbox_home.outbox_cluster();
-  this_system CONSTANT bigint := (SELECT system_identifier FROM pg_control_system());
-  entry outbox_home.outbox_registry;
-  published_by text;
-  -- A bookmark shows that this server has examined the flags before.
-  may_have_inherited_flags CONSTANT boolean :=
-    NOT outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass)
-    OR outbox_home.outbox_bookmark('inherited flags'::text, slot, cluster, false) IS NULL;
+  outbox regclass;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
-  FOR entry IN
+  FOR outbox IN
     UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
     WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
       AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
       AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
       AND outbox_home.outbox_is_owned(outbox_table)
       AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
-    RETURNING *
+    RETURNING outbox_table
   LOOP
-    PERFORM outbox_home.outbox_regenerate(entry.outbox_table);
+    PERFORM outbox_home.outbox_regenerate(outbox);
   END LOOP;
-
   IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> cluster) THEN
     PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
   END IF;
-  PERFORM outbox_home.outbox_note_slot_skip(slot);
-  PERFORM outbox_home.outbox_prove_slot(slot, publication, false);
-  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster, relay_lsn)
-  SELECT slot, publication, cluster, confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot
-  ON CONFLICT (slot_name) DO UPDATE
-  SET relay_publication = publication, relay_cluster = cluster, relay_lsn = excluded.relay_lsn
-  WHERE (known.relay_publication, known.relay_cluster) IS DISTINCT FROM (publication, cluster) OR known.relay_lsn IS NULL;
-
-  -- The rows of a restored dump or an upgraded cluster are older than everything in this WAL. They keep their order.
-  IF may_have_inherited_flags THEN
-    UPDATE outbox_home.outbox_fallback AS flag SET lsn = '0/0'::pg_lsn + inherited.rank, system_identifier = this_system
-    FROM (
-      SELECT outbox_table, position, id, dense_rank() OVER (ORDER BY lsn) AS rank FROM outbox_home.outbox_fallback
-      WHERE system_identifier <> this_system OR lsn > (SELECT pg_current_wal_insert_lsn())) AS inherited
-    WHERE (flag.outbox_table, flag.position, flag.id) = (inherited.outbox_table, inherited.position, inherited.id);
-    IF FOUND THEN
-      PERFORM outbox_home.outbox_void_flag_bookmarks(outbox_table, 0, 0) FROM outbox_home.outbox_registry;
-    END IF;
-    IF outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_fallback$name$::regclass) THEN
-      PERFORM outbox_home.outbox_set_bookmark('inherited flags'::text, slot, cluster, 0::numeric, true);
-    END IF;
-  END IF;
-
-  FOR entry IN
-    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
-    WHERE shard.slot_name = slot AND outbox_home.outbox_is_owned(outbox_table)
+  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster)
+  SELECT slot, publication, cluster
+  WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
+  ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
+  FOR outbox IN
+    SELECT outbox_table FROM outbox_home.outbox_shards
+    WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
     ORDER BY outbox_table
   LOOP
-    published_by := outbox_home.outbox_publication_entry(entry.outbox_table, entry.publication_name::name, entry.shards);
-    IF entry.publication_entry <> published_by THEN
-      UPDATE outbox_home.outbox_registry
-      SET publication_entry = published_by, possible_gap_at = clock_timestamp(),
-          possible_gap = format('publication "%s" was changed or recreated, which events written at that moment can miss', publication)
-      WHERE outbox_table = entry.outbox_table;
-    END IF;
-    CONTINUE WHEN NOT outbox_home.outbox_is_published(entry.outbox_table, publication);
-
-    IF entry.relay IN ('unknown', 'polling') OR entry.relay = 'cdc' AND messages <> (entry.messages_until = 'infinity') THEN
+    IF (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'polling') THEN
       -- The other kind of relay may be registering at the same time.
       PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
       PERFORM outbox_home.outbox_set_relay(
-        CASE WHEN (outbox_home.outbox_entry(entry.outbox_table)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text,
-        messages, entry.outbox_table);
+        CASE WHEN (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text, outbox);
     END IF;
-    PERFORM outbox_home.outbox_note_payloads(entry.outbox_table, slot, carries_bytes);
-    UPDATE outbox_home.outbox_registry SET publication_entry = published_by
-    WHERE outbox_table = entry.outbox_table AND publication_entry IS NULL;
-    -- From here on, outbox_status can count the rows that the slot has missed.
-    IF outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards) IS NULL
-       AND outbox_home.outbox_relay_obstacle(entry.outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL THEN
-      PERFORM outbox_home.outbox_start_marks(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards);
-    END IF;
+    PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
   END LOOP;
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean, boolean) IS
-  'Private: registers OutboxCdcSource for the outboxes of its slot, and records what has changed behind its back.';
+COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean) IS
+  'Private: registers OutboxCdcSource for the outboxes of its slot, and notices a promotion or restore of the server.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Records that PostgreSQL has failed to decode a slot from its current position, confirmed_flush_lsn. OutboxCdcSource calls
--- it after such a failure. While the slot stays at that position, outbox_slot_check reports slot_undecodable, and writers
--- leave their events in the outbox table as fallback rows.
+-- it after such a failure. While the slot stays at that position, outbox_slot_check reports slot_undecodable, so the
+-- connector reads the outboxes from their tables and replaces the slot.
 CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  UPDATE outbox_home.outbox_slots AS known SET undecodable_at = s.confirmed_flush_lsn, decodable_with = NULL
+  UPDATE outbox_home.outbox_slots AS known SET undecodable_at = s.confirmed_flush_lsn
   FROM pg_replication_slots AS s WHERE s.slot_name = slot AND known.slot_name = slot
 $function$;
 
@@ -7297,172 +5815,8 @@ COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the outboxes to which the connector of a slot may write a probe. A probe is a test row whose arrival shows that the
--- slot still delivers an outbox's rows. OutboxCdcSource calls this function periodically, and uses two of the result
--- columns to decide which outboxes need a probe: last_position and due_lsn.
---
--- last_position is the last value that the sequence of the outbox's column "position" has handed out. Its growth between
--- two calls shows how many rows may have been inserted. If fewer rows have arrived through the slot, the slot may have
--- skipped rows, so the outbox may need a probe.
---
--- due_lsn is set if housekeeping or the writers are waiting for proof that the slot still delivers the outbox's rows. The
--- proof is that the connector reads a row of the outbox at or after due_lsn. If the connector has read no such row, it
--- writes a probe to provide one. due_lsn is the higher of two LSNs:
--- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
---   rows only after the connector has read a later row of the same outbox.
--- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Until a later row or probe arrives through the slot,
---   writers store their events as fallback rows, which the connector reads from the outbox table.
---
--- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
--- server or timeline.
-CREATE FUNCTION outbox_cdc_watch(slot text)
-RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
-LANGUAGE sql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT shard.outbox_table, home.nspname || '.' || class.relname, outbox_home.outbox_last_position(shard.outbox_table),
-         -- An LSN that lies ahead belongs to another WAL history.
-         (SELECT max(lsn) FROM unnest(ARRAY[mark.noted_lsn, reads.lost_lsn]) AS lsn WHERE lsn <= pg_current_wal_insert_lsn())
-  FROM outbox_home.outbox_shards AS shard
-  JOIN pg_class AS class ON class.oid = shard.outbox_table
-  JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  LEFT JOIN outbox_home.outbox_marks AS mark ON mark.outbox_table = shard.outbox_table
-  LEFT JOIN outbox_home.outbox_reads AS reads ON reads.outbox_table = shard.outbox_table AND reads.slot_name = slot
-  WHERE shard.slot_name = slot AND shard.relay IN ('cdc', 'switching')
-    AND pg_has_role(class.relowner, 'USAGE') AND outbox_home.outbox_is_outbox(shard.outbox_table)
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_watch(text) IS
-  'Private: the outboxes that OutboxCdcSource may probe, and the LSN after which it has to read a row of each.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns why the number of shards cannot be changed yet, and what the operator has to do next. It returns NULL if the
--- change can go ahead. Operators call it during the procedure in docs/operations/sharding.md, and outbox_change_shards
--- calls it before it changes anything. "slot" and "publication" are the base names, from which the names for each shard are
--- derived.
---
--- The function checks these conditions, in the order of that procedure:
--- 1. The old and the new number of shards differ.
--- 2. The slots and publications of the old and the new shards work.
--- 3. The outbox has no held events, which are undelivered events that are stored in the table outbox_held. The connectors
---    of the new shards would not send them.
--- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
---    transaction with such a snapshot cannot see these publications. The write functions would conclude that the
---    publications are missing, and would keep that transaction's rows in the outbox table instead of relying on the slots.
--- 5. The old slots have confirmed all the WAL before the start of the new slots. The new slots cannot deliver the events in
---    that WAL.
--- 6. No connector is reading an old or a new slot.
-CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
-RETURNS text
-LANGUAGE sql
-SET search_path = pg_catalog, outbox_home, pg_temp
-AS $function$
-  WITH shard_slot AS MATERIALIZED (
-    SELECT of_set.shards, s.*
-    FROM (VALUES (old_shards), (new_shards)) AS of_set (shards)
-    CROSS JOIN pg_catalog.generate_series(0, of_set.shards - 1) AS shard
-    JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, of_set.shards, shard))
-  SELECT coalesce(
-    CASE WHEN old_shards = new_shards THEN 'the old and new shard counts are equal' END,
-    outbox_relay_obstacle(outbox, slot, publication, old_shards),
-    outbox_relay_obstacle(outbox, slot, publication, new_shards),
-    (SELECT 'it has held events, which the new shards would not release: resolve them first (docs/operations/undeliverable-events.md)'
-     FROM outbox_held AS held WHERE held.outbox_table OPERATOR(pg_catalog.=) outbox LIMIT 1),
-    -- Such a transaction (REPEATABLE READ, SERIALIZABLE) doesn't see the new publications, and would keep its rows.
-    (SELECT pg_catalog.format('process %s is in a transaction that is older than the new publications: wait for it to end', a.pid)
-     FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
-     JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, new_shards, shard)
-     JOIN pg_catalog.pg_stat_activity AS a ON pg_catalog.age(a.backend_xmin) >= pg_catalog.age(p.xmin)
-     WHERE a.datname = pg_catalog.current_database() AND a.backend_type = 'client backend'
-       AND a.pid <> pg_catalog.pg_backend_pid()
-     LIMIT 1),
-    (SELECT pg_catalog.format('the new slots begin at %s, and the old ones have confirmed only %s: keep the old connectors running',
-                              pg_catalog.max(s.confirmed_flush_lsn), outbox_confirmed(slot, old_shards))
-     FROM shard_slot AS s
-     WHERE s.shards = new_shards
-     HAVING (pg_catalog.max(s.confirmed_flush_lsn) <= outbox_confirmed(slot, old_shards)) IS NOT TRUE),
-    (SELECT pg_catalog.format('slot "%s" is being read by process %s: %s', s.slot_name, s.active_pid,
-                              CASE WHEN s.shards = new_shards THEN 'delete its connector' ELSE 'stop its connector' END)
-     FROM shard_slot AS s
-     WHERE s.active
-     ORDER BY s.shards = new_shards
-     LIMIT 1))
-$function$;
-
-COMMENT ON FUNCTION outbox_change_obstacle(integer, integer, regclass, name, name) IS
-  'Returns why outbox_change_shards would refuse now and what to do, or NULL.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue.
---
--- Each shard has its own publication, slot and connector. An operator first creates the new publications and slots, while
--- the old connectors keep running. The operator then waits until the old slots have confirmed all the WAL before the start
--- of the new slots. Only then does the operator stop the old connectors, call this function, and start the new connectors.
---
--- With this order, every event is either delivered already or available in a new slot. Events stay in order, because the
--- old connectors have stopped before any new connector starts. The change therefore needs no lock on the outbox: no writer
--- waits, and only delivery pauses. See docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
---
--- 1. The function fails if outbox_change_obstacle reports that a precondition is not met, for example because the old slots
---    have not confirmed enough WAL yet.
--- 2. It advances the new slots to the LSN that all old slots have confirmed. The fastest old shards may have delivered
---    events beyond that LSN, and the new shards deliver those events again.
--- 3. It transfers the outbox's row in outbox_marks to the new shards. In that row, the housekeeping function
---    outbox_mark_published notes the RETAINED rows that it will mark as published once the slots have confirmed them. What
---    is noted stays true with the new slots, because no event is skipped: the old shards have published the events before
---    the LSN of step 2, and the new shards publish the later events.
--- 4. It registers the new number of shards, by calling outbox_create.
-CREATE FUNCTION outbox_change_shards(
-  old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
-  slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'
-) RETURNS pg_lsn
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, outbox_home, pg_temp
-AS $function$
-DECLARE
-  obstacle text;
-  reached pg_lsn;
-  schema_name text;
-  table_name text;
-BEGIN
-  PERFORM outbox_check_arguments('outbox_change_shards', 1, outbox);
-  obstacle := outbox_change_obstacle(old_shards, new_shards, outbox, slot, publication);
-  IF obstacle IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = pg_catalog.format('outbox_change_shards: the shards of %s were not changed, because %s.', outbox, obstacle),
-      HINT = 'See docs/operations/sharding.md#changing-the-number-of-shards. Nothing has been changed.';
-  END IF;
-
-  -- What the fastest old shards have delivered beyond that is delivered once more.
-  reached := outbox_confirmed(slot, old_shards);
-  PERFORM pg_catalog.pg_replication_slot_advance(s.slot_name, reached)
-  FROM pg_catalog.generate_series(0, new_shards - 1) AS shard
-  JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = outbox_shard_name(slot::text, new_shards, shard)
-  WHERE s.confirmed_flush_lsn < reached;
-
-  -- What is noted stays true: a row before that LSN is published by an old shard, another one by a new.
-  UPDATE outbox_marks AS mark
-  SET shards = new_shards, publication_entry = outbox_publication_entry(outbox, publication, new_shards)
-  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox AND outbox_baseline(outbox, slot, publication, old_shards) IS NOT NULL;
-  SELECT n.nspname, c.relname INTO STRICT schema_name, table_name
-  FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
-  WHERE c.oid OPERATOR(pg_catalog.=) outbox;
-  PERFORM outbox_create(schema_name, table_name, slot::text, publication::text, new_shards);
-  RETURN reached;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name) IS
-  'Registers the new shard count, advances the new slots to the LSN that the old ones have confirmed, and returns that LSN. First create the new publications and slots, and stop the old connectors.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the server's system identifier and timeline as one string. Callers such as outbox_cdc_register and
--- outbox_drop_partitions store the string, and later compare it to notice that the server has been promoted, restored or
--- upgraded.
+-- Returns the server's system identifier and timeline as one string. outbox_cdc_register stores the string, and later
+-- compares it to notice that the server has been promoted, restored or upgraded.
 --
 -- The timeline could be taken from the result of pg_walfile_name, but Aurora does not support that function, so the
 -- timeline is read from the control file. After a promotion, the new timeline appears in two places in turn:
@@ -7484,52 +5838,45 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
+COMMENT ON FUNCTION outbox_cluster() IS 'Private: the server''s system identifier and timeline.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A fallback row is an event that the connector
--- reads from the outbox table instead of the slot. A flag is a row of the table outbox_fallback.
+-- Records that the slots of an outbox are dropped for good, and returns the names of those that still exist. The caller
+-- then drops them. Operators call this function, directly or through "outboxctl drop-slot".
 --
--- The write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
--- rows that are to be published again. Each of the three arrays has one element for each outbox row. If "is_retained" is
--- true, the connector marks the outbox rows as published after their delivery instead of deleting them.
---
--- Each flag holds an LSN, which is the end of the WAL at the time when the flag was written. The connector's search for
--- flags starts at a stored LSN, which is called the "bookmark". outbox_advance_flag_bookmark moves the bookmark forward. If
--- the bookmark moved beyond the LSN of a flag that is not yet committed, the connector would miss that flag.
---
--- To prevent that, this function locks outbox_fallback before it reads the end of the WAL. While the lock is held,
--- outbox_advance_flag_bookmark assumes that there is an uncommitted flag. It then keeps the bookmark at or below an LSN
--- that it read before the lock was taken. The new flag's LSN cannot be lower than that LSN, so the connector finds the
--- flag.
-CREATE FUNCTION outbox_flag_fallback(
-  outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
-) RETURNS void
+-- A running connector releases such a slot, reads the outboxes from their tables, and creates no new slot until
+-- admin/3_slot.sql has run. The function also forgets the server's identity. A planned move to another server, such as
+-- pg_upgrade, undoes no commit, and is then not reported as a possible gap.
+CREATE FUNCTION outbox_give_up_slots(outbox regclass DEFAULT 'outbox') RETURNS SETOF text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  after_insert pg_lsn;
+  slot text;
 BEGIN
-  LOCK TABLE outbox_home.outbox_fallback IN ROW EXCLUSIVE MODE; -- before the LSN, as outbox_advance_flag_bookmark explains
-  after_insert := outbox_home.outbox_wal_end();
-  INSERT INTO outbox_home.outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
-  SELECT outbox, after_insert, event.position, event.id, hashtextextended(event.aggregate_id, 0) & 9223372036854775807,
-         server.system_identifier, is_retained
-  FROM unnest(positions, ids, aggregate_ids) AS event (position, id, aggregate_id), pg_control_system() AS server
-  ON CONFLICT (outbox_table, position, id) DO UPDATE SET lsn = excluded.lsn, retained = excluded.retained;
+  PERFORM outbox_home.outbox_need_owned(outbox);
+  FOR slot IN SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox ORDER BY shard LOOP
+    IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> outbox_home.outbox_cluster()) THEN
+      PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
+    END IF;
+    INSERT INTO outbox_home.outbox_slots (slot_name, is_dropped, dropped_lsn, dropped_at)
+    VALUES (slot, true, outbox_home.outbox_wal_end(), clock_timestamp())
+    ON CONFLICT (slot_name) DO UPDATE
+    SET is_dropped = true, dropped_lsn = excluded.dropped_lsn, dropped_at = excluded.dropped_at, relay_cluster = NULL, undecodable_at = NULL;
+    RETURN QUERY SELECT slot FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
+  END LOOP;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[], boolean) IS
-  'Private: flags rows that were just inserted as fallback rows.';
+COMMENT ON FUNCTION outbox_give_up_slots(regclass) IS
+  'Makes the connector release the slots of an outbox, continue from the table, and create no slot until admin/3_slot.sql has run. Returns the slots that still exist; drop them with pg_drop_replication_slot, and call it once more. It needs the owner role.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns whether a publication's name is free of capitals, whitespace, commas, quotes and backslashes. Debezium sends the
 -- name to the decoding plugin pgoutput without quoting it, so pgoutput does not find a publication whose name has such
--- characters. outbox_create and outbox_slot_state use this function to detect such a name.
+-- characters. outbox_create and outbox_slot_check use this function to detect such a name.
 CREATE FUNCTION outbox_is_plain_name(publication text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -7543,7 +5890,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns whether a publication publishes the inserts into a table, either because it lists the table or because it is FOR
--- ALL TABLES. The connector's functions and the recovery of a slot use it to find the tables that a slot carries. Despite
+-- ALL TABLES. The connector's functions use it to find the tables that a slot carries. Despite
 -- the argument's name, the table does not have to be an outbox.
 CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
 LANGUAGE sql STABLE
@@ -7559,130 +5906,25 @@ COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a p
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether a slot has skipped WAL, and records the consequences if it has. The column outbox_slots.relay_lsn holds
--- the highest LSN that the relay has confirmed. If the slot's position is ahead of that LSN, the slot has skipped WAL. That
--- happens when the slot is recreated, or advanced by another program. Functions that rely on the slot's position, such as
--- outbox_cdc_confirm, call this function first.
---
--- If the slot has skipped WAL, the function takes these steps:
--- 1. It records a possible gap, unless safety copies cover the skipped events (see outbox_record_gap).
--- 2. It clears relay_lsn, so that the same skip is not reported again.
--- 3. For each outbox that uses the slot, it deletes the outbox's entry from the table outbox_marks. The housekeeping
---    function outbox_mark_published uses that entry to decide which events were read from the slot, and so may be marked as
---    published. If the entry stayed after a skip, outbox_mark_published could mark events that the relay has never read.
-CREATE FUNCTION outbox_note_slot_skip(slot text) RETURNS boolean
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  skip text;
-BEGIN
-  IF outbox_home.outbox_slot_skip(slot) IS NOT NULL THEN
-    PERFORM FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
-    skip := outbox_home.outbox_slot_skip(slot);
-  END IF;
-  IF skip IS NOT NULL THEN
-    PERFORM outbox_home.outbox_record_gap(slot, skip, true);
-    UPDATE outbox_home.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
-    DELETE FROM outbox_home.outbox_marks
-    WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot);
-  END IF;
-  RETURN skip IS NOT NULL;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_slot_skip(text) IS
-  'Private: if the slot has skipped WAL, records the gap and discards what outbox_mark_published knew.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records in outbox_slots.decodable_with that a slot can be decoded with a publication, if there is evidence for that.
---
--- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
--- older than its publication can contain such changes. On those versions, outbox_slot_check therefore reports a slot as
--- unusable if the slot may be older than its publication, unless this function has recorded the slot as decodable.
---
--- Either of these facts counts as evidence:
--- - The publication is older than all changes that the slot still has to decode. To find that out, the function compares
---   the publication's xmin with the slot's catalog_xmin.
--- - The caller knows that the slot can be decoded, and passes is_new = true. outbox_slot_made does so for a slot that has
---   just been created, and outbox_queue_backlog does so for a slot that it has just decoded completely. The function
---   ignores is_new if outbox_slots already records another publication or a decoding failure for the slot.
---
--- outbox_cdc_register passes is_new = false, so its call depends on the first kind of evidence alone.
-CREATE FUNCTION outbox_prove_slot(slot text, publication text, is_new boolean) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)
-  SELECT slot, p.oid
-  FROM pg_publication AS p
-  JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database()
-  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
-  WHERE p.pubname = publication AND known.decodable_with IS DISTINCT FROM p.oid
-    AND (is_new AND known.decodable_with IS NULL AND known.undecodable_at IS NULL OR age(p.xmin) > age(s.catalog_xmin))
-  ON CONFLICT (slot_name) DO UPDATE SET decodable_with = excluded.decodable_with
-$function$;
-
-COMMENT ON FUNCTION outbox_prove_slot(text, text, boolean) IS
-  'Private: records that a slot is decodable if it is new, or if its publication is older than all its changes.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Deletes the obsolete rows of outbox_fallback that belong to an outbox. Each row of that table is called a "flag", and
--- points to a fallback row. A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
---
--- A flag is obsolete when its fallback row has been resent, marked as published or deleted. outbox_resend calls this
--- function after it has resent the unpublished rows through the slot.
-CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  EXECUTE format(
-    'DELETE FROM %s AS flag WHERE outbox_table = $1 AND NOT EXISTS (
-       SELECT FROM %s WHERE id = flag.id AND position = flag.position AND published_at IS NULL)',
-    $name$outbox_home.outbox_fallback$name$, outbox)
-  USING outbox;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_prune_flags(regclass) IS
-  'Private: deletes the flags of fallback rows that were resent, published or deleted.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns a string that identifies how an outbox is included in the publications of all its shards. The string consists of
--- the OIDs and versions (xmin) of the rows in pg_publication and pg_publication_rel. It changes if a publication is
--- altered, or if the table is removed from a publication and added again.
---
--- Such a change can lose events. For example, the slot does not deliver the events that were written while the table was
--- not in the publication. To notice a change, callers store the string in outbox_registry and outbox_marks, and later
--- compare it with the current result.
-CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
+-- Returns a string that identifies how an outbox is included in a publication. The string consists of the OIDs and versions
+-- (xmin) of the rows in pg_publication and pg_publication_rel. It changes if the publication is altered, or if the table is
+-- removed from it and added again. The slot can then have missed rows, so a baseline applies only while the string stays
+-- the same.
+CREATE FUNCTION outbox_publication_entry(outbox regclass, publication text) RETURNS text
 LANGUAGE sql STABLE
-SET search_path = pg_catalog, outbox_home, pg_temp
+SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT pg_catalog.string_agg(pg_catalog.concat_ws(' ', p.oid, p.xmin, entry.oid, entry.xmin), ' ' ORDER BY shard)
-  FROM pg_catalog.generate_series(0, shards - 1) AS shard
-  JOIN pg_catalog.pg_publication AS p ON p.pubname = outbox_shard_name(publication::text, shards, shard)
-  LEFT JOIN pg_catalog.pg_publication_rel AS entry
-    ON entry.prpubid = p.oid AND entry.prrelid OPERATOR(pg_catalog.=) outbox
+  SELECT concat_ws(' ', p.oid, p.xmin, entry.oid, entry.xmin)
+  FROM pg_publication AS p LEFT JOIN pg_publication_rel AS entry ON entry.prpubid = p.oid AND entry.prrelid = outbox
+  WHERE p.pubname = publication::name
 $function$;
 
-COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
-  'Part of outbox_mark_published and outbox_resend.';
+COMMENT ON FUNCTION outbox_publication_entry(regclass, text) IS 'Private: part of outbox_cdc_baselines.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Checks the slot and the publication of each shard of an outbox. It returns a message about the first problem that would
--- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
--- housekeeping and recovery call it.
---
--- The write function outbox_write tests the same conditions. If there is no problem, outbox_write deletes the row that it
--- has just inserted, because the relay will read the insert from the WAL. Otherwise the row has to stay in the table. For
--- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
--- functions agree.
+-- keep a new event from arriving through its slot, or NULL if there is none. Operators and outboxctl call it.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text
@@ -7712,7 +5954,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_relay_obstacle(regclass, name, name, integer) IS
-  'Returns why the CDC relay would not deliver an event that is written now, or NULL. Slot, publication and shards default to the registered ones.';
+  'Returns why the slot would not deliver an event that is written now, or NULL. The CDC relay then reads the event from the table. Slot, publication and shards default to the registered ones.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7725,20 +5967,18 @@ LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT format(CASE outbox_home.outbox_slot_check(outbox, slot, publication, filter)
+    WHEN 'slot_dropped' THEN 'slot "%1$s" has been dropped for good'
     WHEN 'slot_missing' THEN 'slot "%1$s" does not exist in database %4$I'
     WHEN 'slot_temporary' THEN 'slot "%1$s" is temporary'
     WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
     WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
     WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
-    WHEN 'slot_in_repair' THEN 'slot "%1$s" may be undecodable, and recovery/repair_slot.sql has not finished with it'
     WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
-    WHEN 'slot_unproven' THEN 'slot "%1$s" may be undecodable: it is older than publication "%2$s"'
     WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
     WHEN 'publication_filter' THEN 'publication "%2$s" does not publish exactly the inserts of %3$s with %5$s'
-    WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns'
+    WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns, position and transient'
     WHEN 'publication_unread' THEN 'the connector reads slot "%1$s" with a publication other than "%2$s"'
     WHEN 'publication_name' THEN 'Debezium cannot read publication "%2$s", whose name has capitals, whitespace, commas, quotes or backslashes'
-    WHEN 'probe_lost' THEN 'slot "%1$s" has skipped a probe that the connector inserted into %3$s'
   END, slot, publication, outbox, current_database(), filter)
 $function$;
 
@@ -7746,86 +5986,51 @@ COMMENT ON FUNCTION outbox_shard_obstacle(regclass, text, text, text) IS 'Part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks whether a slot would deliver a row that is inserted into the given outbox table now. It returns NULL if so, and
--- otherwise a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that
--- the publication of a shard must have, or NULL for an outbox without shards. The callers include the connector's SQL
--- functions, and the functions that spill or recover a slot.
+-- Checks whether a slot would deliver a row that is inserted into the given table now. It returns NULL if so, and otherwise
+-- a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that the
+-- publication of a shard must have, or NULL for an outbox without shards.
 --
--- pg_upgrade carries functions over to the new server version unchanged, including the generated write functions that rely
--- on this check. The check therefore has the same source code on every version, and adapts to the version when it runs.
--- This keeps the write functions safe after an upgrade.
+-- The query reads the columns prqual and prattrs of pg_publication_rel, which PostgreSQL 14 lacks. There, these names
+-- resolve to the subquery postgres_14.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
-  RETURN (SELECT fault FROM outbox_home.outbox_slot_state(outbox, slot, publication, filter));
+  RETURN (
+    SELECT CASE
+      WHEN known.is_dropped THEN 'slot_dropped'
+      WHEN s.slot_name IS NULL THEN 'slot_missing'
+      WHEN s.temporary THEN 'slot_temporary'
+      WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
+      WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
+      WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
+      WHEN p.oid IS NULL THEN 'publication_missing'
+      WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
+      WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
+      WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
+        THEN 'publication_filter'
+      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+        SELECT FROM pg_publication_rel
+        WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
+          AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
+            SELECT attnum FROM pg_attribute
+            WHERE attrelid = outbox
+              AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'position', 'transient'))))
+        THEN 'publication_incomplete'
+      WHEN known.relay_publication <> publication THEN 'publication_unread'
+    END
+    FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
+    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
+    LEFT JOIN pg_publication AS p ON p.pubname = publication::name
+    LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot);
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- Evaluates the conditions of outbox_slot_check. "fault" is the code that outbox_slot_check returns. "keeps_wal" is true
--- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call outbox_slot_state
--- directly. They cache a successful check, and repeat the call when the cached result has expired.
---
--- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
--- older than its publication can contain such a change. On those versions, the function therefore reports the fault
--- slot_unproven if the slot may be older than the publication. It does not report that fault if outbox_slots.decodable_with
--- records that the slot can be decoded with this publication.
---
--- The query reads the columns prqual and prattrs of pg_publication_rel. PostgreSQL 14 does not have these two columns. To
--- keep the query valid on that version, the subquery postgres_14 supplies a row with two NULL columns of the same names. On
--- PostgreSQL 14, the names resolve to that row instead of pg_publication_rel.
---
--- The function has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's
--- constants. It is safe without its own search_path, because every caller sets a fixed search_path, and only the function's
--- owner may call it.
-CREATE FUNCTION outbox_slot_state(outbox regclass, slot text, publication text, filter text)
-RETURNS TABLE (fault text, keeps_wal boolean)
-LANGUAGE sql STABLE
-AS $function$
-  SELECT CASE
-    WHEN s.slot_name IS NULL THEN 'slot_missing'
-    WHEN s.temporary THEN 'slot_temporary'
-    WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
-    WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
-    WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
-    WHEN p.oid IS NULL THEN 'publication_missing'
-    WHEN known.in_repair THEN 'slot_in_repair'
-    WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
-    WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
-    WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
-      THEN 'publication_filter'
-    WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
-      SELECT FROM pg_publication_rel
-      WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
-        AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
-          SELECT attnum FROM pg_attribute
-          WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
-      THEN 'publication_incomplete'
-    WHEN known.relay_publication <> publication THEN 'publication_unread'
-    -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
-    WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
-         AND age(p.xmin) <= age(s.catalog_xmin)
-      THEN 'slot_unproven'
-    WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
-  END,
-  s.wal_status IN ('reserved', 'extended')
-  -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
-  FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
-  LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
-  LEFT JOIN pg_publication AS p ON p.pubname = publication::name
-  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
-  LEFT JOIN outbox_home.outbox_reads AS reads
-    ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn
-$function$;
-
-COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
-  'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
-
--- Checks the row filter of a shard's publication, for outbox_slot_state. It returns NULL if the publication publishes the
+-- Checks the row filter of a shard's publication, for outbox_slot_check. It returns NULL if the publication publishes the
 -- outbox's inserts with exactly this filter, and a message if it does not. PostgreSQL ignores the filter if the publication
 -- also includes the table's whole schema, or if it publishes partitions under their own names. The function reports those
 -- two cases too.
@@ -7857,35 +6062,39 @@ COMMENT ON FUNCTION outbox_filter_obstacle(regclass, text, text) IS 'Part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a message if a slot has skipped WAL, and NULL if it has not. The column outbox_slots.relay_lsn holds the highest
--- LSN that the relay has confirmed. A slot has skipped WAL if its confirmed_flush_lsn is ahead of relay_lsn. That happens
--- when the slot is recreated, or advanced by another program. This function changes nothing. The view outbox_status shows
--- the message, and outbox_note_slot_skip records the consequences of the skip, such as a warning that events may be
--- missing.
---
--- The relay may confirm an LSN while this function runs. The relay updates relay_lsn first, and then confirms the LSN to
--- the slot. This function reads in the opposite order: the slot first, and relay_lsn second. If it sees the slot's new
--- position, it therefore also sees the new relay_lsn, and does not mistake the confirmation for skipped WAL.
-CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
-LANGUAGE plpgsql VOLATILE
+-- Returns the reason why "outboxctl spill" must not drop a slot, or NULL if every event in the slot also has a row that
+-- OutboxCdcSource will read. That command and "outboxctl doctor" call it.
+CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
+LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  confirmed CONSTANT pg_lsn := (
-    SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database());
-BEGIN
-  RETURN (
-    SELECT format('slot "%s" is at %s, but the connector had confirmed only %s: it was recreated or advanced', slot, confirmed, relay_lsn)
-    FROM outbox_home.outbox_slots WHERE slot_name = slot AND confirmed > relay_lsn);
-END
+  SELECT CASE
+    WHEN count(*) FILTER (WHERE relay IN ('cdc', 'switching')) = 0
+      THEN 'it is not the registered slot of an outbox that OutboxCdcSource reads, so nothing would create it again'
+    ELSE coalesce(
+      outbox_home.outbox_takeover_problem(slot, min(publication)),
+      min(format('events of %s may exist only in the slot, because these roles can insert and delete its rows: ', outbox)
+          || outbox_home.outbox_direct_writers(outbox))) END
+  FROM outbox_home.outbox_served_by(slot)
 $function$;
 
-COMMENT ON FUNCTION outbox_slot_skip(text) IS
-  'Private: describes how the slot has moved without OutboxCdcSource, or NULL.';
+COMMENT ON FUNCTION outbox_spill_obstacle(text) IS 'Returns why outboxctl spill would refuse a slot, or NULL.';
+
+-- Records that "outboxctl spill" has checked a slot, so that "outboxctl doctor" can tell whether the command is scheduled.
+-- It does not wait for a lock on the slot's row.
+CREATE FUNCTION outbox_note_spill_check(slot text) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots SET spill_checked_at = now()
+  WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE SKIP LOCKED)
+$function$;
+
+COMMENT ON FUNCTION outbox_note_spill_check(text) IS 'Private: records when outboxctl spill last looked at a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN as a boundary. Everything that
+-- Returns the current end of the WAL. Callers such as outbox_cdc_hold store this LSN as a boundary. Everything that
 -- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
 -- On Aurora, pg_current_wal_insert_lsn() raises an error if wal_level is not logical. At such a wal_level, this function
@@ -7911,820 +6120,17 @@ COMMENT ON FUNCTION outbox_wal_end() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores safety copies of events that have been decoded from a slot, and returns the number of copies stored. The command
--- "outboxctl spill" calls this function when the command cannot advance the slot. The copies let the events survive if the
--- slot is lost.
---
--- "of_outbox" is the OID of the outbox, and "end_lsn" is an LSN by which all the given events have committed. The four
--- arrays are parallel, and have one element for each event:
--- - lsns: the event's LSN.
--- - micros: the event's commit time, in microseconds since 1970.
--- - is_message: whether the event is a logical decoding message instead of a row.
--- - contents: the content of the message, or for a row a JSON object with the text of each column.
---
--- An event needs no copy if its row is still in the outbox, as a RETAINED row is. Nor does it need one if its writer has
--- already stored a safety copy in outbox_copies. The LSN of a writer's copy lies between the event's LSN and the commit of
--- the event's transaction. The function therefore searches for the writers' copies only between the first event's LSN and
--- "end_lsn".
-CREATE FUNCTION outbox_cdc_copy(
-  slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
-RETURNS bigint
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-DECLARE
-  served outbox_home.outbox_shards;
-  messages_until timestamptz;
-  copied bigint;
-BEGIN
-  SELECT * INTO served FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_table = of_outbox::oid AND outbox_home.outbox_is_owned(outbox_table);
-  IF NOT FOUND THEN
-    RETURN 0;
-  END IF;
-  PERFORM outbox_home.outbox_track_copies(slot);
-  SELECT outbox_home.outbox_cdc_messages_until(slot, publication, concat('outbox.', nspname, '.', relname)) INTO messages_until
-  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = served.outbox_table;
-
-  -- A writer's copy lies between its event and the commit. A retained row needs none.
-  EXECUTE format($copy$
-    WITH given AS MATERIALIZED (
-      SELECT '0/0'::pg_lsn + lsn AS lsn, number, committed_at, CASE
-          WHEN NOT is_message THEN %3$s(($1).outbox_table, convert_from(content, 'UTF8')::jsonb)
-          WHEN committed_at <= $7 THEN %4$s(($1).outbox_table, content, committed_at) END AS event
-      FROM unnest($2, $3, $5, $6) WITH ORDINALITY AS given (lsn, micros, is_message, content, number),
-      LATERAL (SELECT timestamptz 'epoch' + micros * interval '1 microsecond') AS commit (committed_at))
-    INSERT INTO %2$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-    SELECT ($1).outbox_table, ($1).shards, ($1).shard, lsn, number - 2147483647, committed_at, (event ->> 'id')::uuid, event
-    FROM given
-    WHERE event IS NOT NULL
-      AND NOT EXISTS (SELECT FROM %1$s WHERE id = (given.event ->> 'id')::uuid OFFSET 0)
-      AND (event ->> 'id')::uuid NOT IN (
-        SELECT event_id FROM %2$s
-        WHERE (outbox_table, shards, shard) = (($1).outbox_table, ($1).shards, ($1).shard)
-          AND lsn BETWEEN (SELECT lsn FROM given ORDER BY lsn LIMIT 1) AND '0/0'::pg_lsn + $4)
-    ON CONFLICT DO NOTHING$copy$,
-    served.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_event_of_row$name$, $name$outbox_home.outbox_event_of_message$name$)
-  USING served, lsns, micros, end_lsn, is_message, contents, messages_until;
-  GET DIAGNOSTICS copied = ROW_COUNT;
-  RETURN copied;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_copy(text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]) IS
-  'Private: stores safety copies of decoded events that are only in the slot, and returns their number. The content of a row is a JSON object of its column texts.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records in outbox_copying how far outboxctl spill has secured the events of a slot. The command secures an event either
--- by moving it out of the slot into a table, or by storing a safety copy of it in outbox_copies. The function returns the
--- column copied_lsn, so that a later run of the command can continue copying from that LSN.
---
--- - "copied" is the new value of copied_lsn. The events of every transaction that committed before this LSN have been
---   copied. NULL keeps the stored value.
--- - "spilled" is a point in time. Every event that was written before that time has been secured. The function stores it in
---   spilled_at, unless it is NULL or earlier than the stored value.
--- - "forces_copies", if true, makes writers store a safety copy of each new event. The column forced_at holds the time at
---   which they must start. A writer caches its decision about copies for one second, so the function sets forced_at one
---   second into the future. Copying stays forced until Kafka has acknowledged every record up to a time after forced_at. A
---   call with false does not end it.
-CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
-LANGUAGE sql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_track_copies(slot);
-  UPDATE outbox_home.outbox_copying AS state SET copied_lsn = coalesce(copied, copied_lsn), spilled_at = greatest(spilled_at, spilled),
-    forced_at = CASE WHEN forces_copies AND (forced_at IS NULL OR acknowledged_at > forced_at) THEN clock_timestamp() + interval '1 second' ELSE forced_at END
-  FROM pg_control_system() AS server WHERE slot_name = slot AND state.system_identifier = server.system_identifier
-  RETURNING copied_lsn
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, boolean) IS
-  'Private: records how far outboxctl spill has moved or copied the events of a slot. Returns the LSN up to which it has copied.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Restores one batch of safety copies whose events the slot has lost, and deletes one batch of copies whose events are
--- delivered. Returns the numbers of restored and deleted copies. A safety copy is a row of outbox_copies that preserves an
--- event in case the slot is lost. OutboxCdcSource, outboxctl spill and outbox_beat call this function. max_rows limits each
--- batch, for each outbox.
---
--- Each copy has the LSN at which it was written. The function compares that LSN with two others:
--- - The slot's restart_lsn. A transaction that wrote before restart_lsn has committed before the slot's
---   confirmed_flush_lsn, so the slot has passed that transaction's events.
--- - outbox_copying.read_from, the LSN since which the slot has skipped no WAL. If the slot has passed an event that was
---   written at or after read_from, the event is delivered. An earlier event may have been skipped instead.
---
--- The function takes these steps:
--- 1. It turns the copies of the lost events into fallback rows, which the relay reads from the outbox table instead of from
---    the slot (see outbox_restore_copies).
--- 2. It deletes the copies from read_from up to restart_lsn, because their events are delivered.
--- 3. If step 1 has restored nothing and the table outbox_copies is large, the function stores in outbox_bookmarks the LSN
---    that step 2 has reached. The next call starts at that LSN, so that it does not have to step over the deleted rows.
---
--- If the slot has been recreated, its position has advanced without any delivery, so step 2 must delete nothing. The
--- function recognizes a recreated slot because its confirmed_flush_lsn is ahead of outbox_slots.relay_lsn, the highest LSN
--- that the relay has confirmed. It reads the slot's LSNs first, and compares them with relay_lsn in the next statement.
--- This order ensures that the comparison checks the very LSNs that step 2 uses.
-CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-DECLARE
-  position_now record;
-  passed_from pg_lsn;
-  served outbox_home.outbox_shards;
-  scope text;
-  start pg_lsn;
-  batch record;
-BEGIN
-  restored := outbox_home.outbox_restore_copies(slot, max_rows);
-  -- A transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. The slot is read first, so
-  -- that the next statement notices if it was recreated.
-  SELECT restart_lsn, confirmed_flush_lsn INTO position_now FROM pg_replication_slots
-  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
-  SELECT read_from INTO passed_from FROM outbox_home.outbox_copying JOIN outbox_home.outbox_slots USING (slot_name) JOIN pg_control_system() USING (system_identifier)
-  WHERE slot_name = slot AND relay_lsn >= position_now.confirmed_flush_lsn;
-
-  deleted := 0;
-  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND passed_from IS NOT NULL LOOP
-    scope := concat_ws(' ', served.outbox_table::oid, served.shards, served.shard);
-    start := greatest(passed_from, '0/0'::pg_lsn + outbox_home.outbox_bookmark('passed copies'::text, scope, passed_from::text, true));
-    WITH passed AS (
-      DELETE FROM outbox_home.outbox_copies WHERE ctid = ANY (ARRAY(
-        SELECT row_id FROM outbox_home.outbox_next_copies(served.outbox_table, served.shards, served.shard, start, position_now.restart_lsn, max_rows)))
-      RETURNING lsn)
-    SELECT count(*) AS copies, max(lsn) AS last_lsn INTO batch FROM passed;
-    deleted := deleted + batch.copies;
-    IF restored = 0 AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass) THEN
-      start := greatest(start, coalesce(batch.last_lsn, position_now.restart_lsn));
-      PERFORM outbox_home.outbox_set_bookmark('passed copies'::text, scope, passed_from::text, start - '0/0', false);
-    END IF;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_settle_copies(text, integer) IS
-  'Private: restores a batch of the safety copies that a slot has lost, and deletes one of those that it has passed.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies. A
--- safety copy is a row of outbox_copies from which an event can be restored if the slot is lost. outboxctl status shows the
--- returned time.
---
--- Deleted copies leave entries in the index until a vacuum removes them, and a search from the start of the index would
--- have to read all those entries. The search therefore starts at the LSN up to which outbox_cdc_settle_copies has deleted
--- copies, if that function has stored such an LSN in outbox_bookmarks.
-CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-  SELECT min(written_at) FROM outbox_home.outbox_shards AS served LEFT JOIN outbox_home.outbox_copying USING (slot_name),
-    outbox_home.outbox_bookmark('passed copies'::text, concat_ws(' ', outbox::oid, shards, shard), read_from::text, false) AS start,
-    outbox_home.outbox_next_copies(outbox, shards, shard, '0/0'::pg_lsn + coalesce(start, 0), 'FFFFFFFF/FFFFFFFF'::pg_lsn, 1)
-  WHERE served.outbox_table = outbox
-$function$;
-
-COMMENT ON FUNCTION outbox_copies_since(regclass) IS
-  'Returns when the event of the oldest safety copy was written, or NULL if the outbox has no copies.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the time from which writers store safety copies, unless Kafka acknowledges further records before then. A safety
--- copy lets an event be restored if the slot is lost. outbox_is_copying_due and outbox_record_gap call this function.
---
--- "state" is the slot's row of outbox_copying. The function reads these columns of the row:
--- - acknowledged_at is the time up to which Kafka has acknowledged every record.
--- - healthy_age is how old acknowledged_at can get while the connector is healthy. Only a connector that deletes the copies
---   of delivered events sets this column. If it is NULL, writers store no copies, and the result is NULL.
--- - enabled_at is the time at which healthy_age or the delay for copying last changed.
--- - forced_at is a time from which outboxctl spill has told writers to store copies. It applies until acknowledged_at is
---   later than forced_at.
---
--- "copy_after" is the delay that outbox_set_copy_after has set, or NULL for the default. The default is 30 seconds, or
--- healthy_age if that is longer. The result is acknowledged_at plus the delay. Before the first acknowledgment, it is
--- enabled_at plus the delay. If forced_at applies and is earlier, the result is forced_at instead.
---
--- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
--- for search_path, and without such a clause PostgreSQL can inline it.
-CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
-LANGUAGE sql STABLE
-RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(
-  coalesce(state.acknowledged_at, state.enabled_at) + coalesce(copy_after, greatest(interval '30 seconds', state.healthy_age)),
-  CASE WHEN (state.acknowledged_at > state.forced_at) IS NOT TRUE THEN state.forced_at END) END;
-
-COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
-  'Private: the time from which writers store safety copies, unless Kafka acknowledges more. NULL if they store none.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Removes the safety copies of a slot that OutboxCdcSource will not read any more. A safety copy is a row of outbox_copies
--- from which an event can be restored if the slot is lost. outbox_set_relay calls this function when another kind of relay
--- takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
---
--- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
---    function restores those events to the outbox table as fallback rows, so that the events are still published.
--- 2. It deletes the remaining copies.
--- 3. It deletes the slot's row in outbox_copying. Without that row, writers store no further copies for the slot.
-CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_restore_copies(slot, NULL::integer) WHERE outbox_home.outbox_has_copies(slot);
-  DELETE FROM outbox_home.outbox_copies AS copy USING outbox_home.outbox_shards AS served
-  WHERE served.slot_name = slot AND (copy.outbox_table, copy.shards, copy.shard) = (served.outbox_table, served.shards, served.shard);
-  DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
-$function$;
-
-COMMENT ON FUNCTION outbox_end_copying(text) IS
-  'Private: for a slot that OutboxCdcSource leaves, restores the safety copies of lost events and deletes the others.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Discards a slot's timestamps from before the server's clock was set back. The function acts only if one of the slot's
--- timestamps lies in the future. If such timestamps were kept, they would look like new progress of the relay once the
--- clock reached them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
---
--- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. The function deletes the heartbeats
--- that lie in the future, and resets the times in that row.
---
--- The row of outbox_copying decides when writers store safety copies, from which events can be restored if the slot is
--- lost. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record. outbox_beat
--- stores the reported time in the row's column acknowledged_at.
---
--- When this function discards the timestamps, it sets acknowledged_at to -infinity. That value has two effects:
--- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.
--- - outbox_beat ignores the times that the connector reports, because those times can still date from before the clock was
---   set back. outbox_beat accepts the reported times again once the slot has confirmed a new heartbeat.
-CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  WITH future AS (DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at > (SELECT clock_timestamp()) RETURNING 1)
-  UPDATE outbox_home.outbox_copying AS state
-  SET enabled_at = clock_timestamp(), acknowledged_at = '-infinity', forced_at = NULL, spilled_at = NULL
-  WHERE slot_name = slot AND (outbox_home.outbox_has_future_times(state) OR EXISTS (TABLE future))
-$function$;
-
-COMMENT ON FUNCTION outbox_forget_future_times(text) IS
-  'Private: discards the times of a slot that were stored before the clock was set back.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether any outbox that uses the given slot has a safety copy. A safety copy is a row of outbox_copies, from
--- which an event can be restored if the slot is lost. An outbox with several shards has one slot for each shard, and the
--- function looks at the copies of all its shards.
---
--- Callers such as outbox_beat use the result to skip the restoring and deleting of copies when there are none.
-CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-  SELECT EXISTS (
-    SELECT FROM outbox_home.outbox_shards AS served, LATERAL (SELECT FROM outbox_home.outbox_copies WHERE outbox_table = served.outbox_table LIMIT 1) AS copy
-    WHERE slot_name = slot)
-$function$;
-
-COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a slot has safety copies.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether any time in a slot's row of outbox_copying lies in the future, which means that the server's clock has
--- been set back. Callers such as outbox_is_copying_due then cannot use those times to tell how far the relay has got.
---
--- The row determines when writers store safety copies. A safety copy is a copy of an event in the table outbox_copies, from
--- which the event can be restored if the slot is lost.
---
--- The command outboxctl spill can force writers to store these copies, and the column forced_at holds the time at which
--- they must start. The command deliberately sets forced_at to one second in the future. This function therefore allows
--- forced_at to be up to one second ahead of the clock.
---
--- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
--- for search_path, and without such a clause PostgreSQL can inline the function.
-CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
-LANGUAGE sql VOLATILE
-RETURN coalesce(
-  greatest(state.enabled_at, state.acknowledged_at, state.spilled_at, state.forced_at - interval '1 second') > pg_catalog.clock_timestamp(), false);
-
-COMMENT ON FUNCTION outbox_has_future_times(outbox_copying) IS
-  'Private: whether the server''s clock has been set back since these times were stored. They then prove nothing.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it. A
--- safety copy is a copy of an event in the table outbox_copies, from which a lost event can be restored. admin/3_slot.sql
--- calls this function to find out whether copies have to be restored.
---
--- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
---
--- - If the slot is missing or invalidated, the events of all copies count as lost.
--- - If the slot is ahead of the last LSN that the relay has confirmed, it has been recreated, or advanced by another
---   program. The events before the slot's confirmed_flush_lsn then count as lost.
--- - Otherwise, the slot works, but may have skipped WAL at an earlier time. The column outbox_copying.read_from holds the
---   LSN since which the slot has skipped nothing, so only the events before read_from count as lost. If read_from is not
---   known, the function uses confirmed_flush_lsn instead.
-CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT EXISTS (
-    SELECT FROM outbox_home.outbox_shards AS served
-    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot AND s.database = current_database() AND s.wal_status <> 'lost'
-    LEFT JOIN outbox_home.outbox_copying AS state ON state.slot_name = slot AND s.slot_name IS NOT NULL AND outbox_home.outbox_slot_skip(slot) IS NULL,
-    outbox_home.outbox_next_copies(
-      outbox_table, shards, shard, '0/0'::pg_lsn, coalesce(state.read_from, s.confirmed_flush_lsn, 'FFFFFFFF/FFFFFFFF'), 1)
-    WHERE served.slot_name = slot)
-$function$;
-
-COMMENT ON FUNCTION outbox_has_lost_copies(text) IS
-  'Private: whether a missing or moved slot has left safety copies to restore. It changes nothing.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. A safety copy
--- lets an event be restored if the slot is lost. The write functions call this function with the slots of all shards of
--- their outbox. "copy_after" is how far behind the relay may be before copying starts, or NULL for the default.
---
--- The table outbox_copying has a row for each slot. With each heartbeat, our connector OutboxCdcSource records in that row
--- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it
--- is, the slot needs copies, with two exceptions:
---
--- - The slot's row comes from another PostgreSQL cluster, for example through a restored dump. Its time then does not
---   describe a relay of this cluster.
--- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. PostgresConnector
---   updates the row only if its heartbeat query calls outbox_beat. Without such a query, the time would stay too old, and
---   writers would store copies forever.
---
--- If the function lacks a privilege that it needs to check for these two cases, it returns true instead of raising the
--- permission error. A needless copy does no harm, whereas the error would fail the application's write.
-CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET jit = off
-AS $function$
-DECLARE
-  state outbox_home.outbox_copying;
-BEGIN
-  FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
-    CONTINUE WHEN NOT outbox_home.outbox_is_copying_due(state, copy_after);
-    BEGIN
-      CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
-      -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
-      CONTINUE WHEN EXISTS (
-        SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
-        WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
-          THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
-    EXCEPTION WHEN insufficient_privilege THEN
-      NULL; -- a needless copy is safe, and a failed write is not
-    END;
-    RETURN true;
-  END LOOP;
-  RETURN false;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
-  'Private: whether the relay of one of these slots is behind.';
-
--- Returns whether the times in a slot's row of outbox_copying call for safety copies. "state" is that row. This is the
--- first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
---
--- The column healthy_age is set only by a connector that deletes the copies of delivered events. If that column is NULL,
--- nothing would delete the copies, so the result is always false. Otherwise, the result is true in two cases:
---
--- - Copying has started, or starts within the next second. outbox_copying_starts calculates the start time. The extra
---   second is needed because a writer caches the result for that long.
--- - The server's clock has been set back. The stored times then do not show how far the relay has got.
---
--- The function has no SET clause, so that PostgreSQL can inline it.
-CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
-LANGUAGE sql VOLATILE
-AS $function$
-  SELECT state.healthy_age IS NOT NULL AND (outbox_home.outbox_has_future_times(state)
-    OR (pg_catalog.clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS TRUE)
-$function$;
-
-COMMENT ON FUNCTION outbox_is_copying_due(outbox_copying, interval) IS
-  'Private: whether the stored times of a slot call for safety copies.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the first max_rows safety copies of one shard whose LSN is at least "start" and below "before", in the order of
--- their LSNs. A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the
--- slot is lost.
---
--- "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is the copy's
--- ctid, and "bytes" is the stored size of its event.
---
--- The functions that restore, delete and report copies call this function. Its SET clauses make the planner read the
--- primary key's index in order, even if the table's statistics are outdated.
-CREATE FUNCTION outbox_next_copies(outbox regclass, of_shards integer, of_shard integer, start pg_lsn, before pg_lsn, max_rows integer)
-RETURNS TABLE (row_id tid, lsn pg_lsn, written_at timestamptz, bytes integer)
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
-AS $function$
-  SELECT ctid, lsn, written_at, pg_column_size(event) FROM outbox_home.outbox_copies
-  WHERE outbox_table = outbox AND shards = of_shards AND shard = of_shard AND lsn >= start AND lsn < before
-  ORDER BY lsn, tiebreaker LIMIT max_rows
-$function$;
-
-COMMENT ON FUNCTION outbox_next_copies(regclass, integer, integer, pg_lsn, pg_lsn, integer) IS
-  'Private: the first safety copies of a shard between two LSNs, read by the index whatever the statistics say.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Stores a slot's "acknowledged time" in outbox_copying.acknowledged_at. That is the time up to which Kafka has
--- acknowledged every record. The connector reports it with its heartbeats.
---
--- The acknowledged time decides when writers store safety copies. A safety copy is a row of outbox_copies, from which an
--- event can be restored if the slot is lost. outbox_beat calls this function for each heartbeat, provided that the
--- connector is one that deletes the copies of delivered events.
---
--- Writers store copies when the acknowledged time is older than a certain delay. An operator can set that delay with
--- outbox_set_copy_after. The default delay is derived from the argument declared_age. That argument comes from the
--- connector, and is the greatest age that the acknowledged time can reach while the connector is healthy. The operator's
--- setting and declared_age together are the "rule for copying". The column enabled_at records when writers began to follow
--- the current rule.
---
--- If the slot is lost, outbox_record_gap needs the time from which every event has a copy. It calculates that time as the
--- acknowledged time plus the delay. If enabled_at is later, it uses enabled_at instead, because an event that was written
--- under an earlier rule may have no copy.
---
--- The function takes these steps:
--- 1. It corrects enabled_at when the connector reports its first acknowledged time. Until that first acknowledgment,
---    writers count the delay from enabled_at. Suppose that enabled_at is 12:00:00 and the delay is 30 seconds, so writers
---    would begin to copy at 12:00:30. At 12:00:10, the connector reports its first acknowledged time, 11:55:00. That time
---    is older than the delay, so writers begin to copy at once. But outbox_record_gap would assume that they began at
---    12:00:00, which is the later of 11:55:30 and enabled_at. So if the first acknowledged time is older than enabled_at,
---    the function sets enabled_at to the current time, here 12:00:10.
--- 2. It stores the acknowledged time, but never moves acknowledged_at back. The connector can report an older time after
---    its task has restarted, because the slot then sends old heartbeats again, and the task first reports the times of
---    those heartbeats.
--- 3. It moves enabled_at forward if the rule has changed recently. A transaction that was open when the rule changed can
---    have written events without copies. outbox_note_new_rule has stored a list of those transactions, and the calls of
---    this function keep moving enabled_at forward until all of them have ended.
--- 4. It stores declared_age in the column healthy_age. If the value differs from the previous one, the rule has changed,
---    and the function records that with outbox_note_new_rule.
-CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  state outbox_home.outbox_copying;
-  open_at_new_rule text[];
-BEGIN
-  PERFORM outbox_home.outbox_track_copies(slot);
-  SELECT * INTO state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
-  -- Until the first acknowledgment, writers have counted from enabled_at. An older one starts their copies only now.
-  IF state.acknowledged_at IS NULL AND acknowledged < state.enabled_at THEN
-    state.enabled_at := clock_timestamp();
-  END IF;
-  -- A restarted task first reports the old heartbeats that its slot repeats.
-  state.acknowledged_at := greatest(state.acknowledged_at, acknowledged);
-
-  SELECT basis::text[] INTO open_at_new_rule FROM outbox_home.outbox_bookmarks WHERE subject = 'open at new rule' AND scope = slot;
-  IF FOUND AND state.acknowledged_at >= state.enabled_at THEN
-    state.enabled_at := clock_timestamp();
-    DELETE FROM outbox_home.outbox_bookmarks
-    WHERE subject = 'open at new rule' AND scope = slot AND NOT open_at_new_rule && outbox_home.outbox_open_transactions();
-  END IF;
-
-  UPDATE outbox_home.outbox_copying
-  SET healthy_age = declared_age, relay_cluster = outbox_home.outbox_cluster(), enabled_at = state.enabled_at, acknowledged_at = state.acknowledged_at
-  WHERE slot_name = slot;
-  IF state.healthy_age IS DISTINCT FROM declared_age THEN
-    PERFORM outbox_home.outbox_note_new_rule(slot);
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time zone) IS
-  'Private: the part of outbox_beat that decides when writers store safety copies.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. A
--- safety copy is a row of outbox_copies that preserves an event in case the slot is lost. After such a loss, only the
--- events that were written after enabled_at are assumed to have copies.
---
--- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. The rule changes in two
--- cases:
--- - An operator sets another delay. outbox_set_copy_after then calls this function.
--- - The connector reports a different healthy_age, from which the default delay is derived. outbox_note_acknowledged then
---   calls this function. healthy_age is how old Kafka's last recorded acknowledgment can get while the connector is
---   healthy.
---
--- A transaction that is open when the rule changes can have written events without copies. This function therefore also
--- stores a list of the open transactions. Until all of them have ended, the heartbeat function outbox_beat keeps moving
--- enabled_at forward, so that their events are not assumed to have copies.
---
--- The list is stored in the unlogged table outbox_bookmarks. A crash empties that table, but that is harmless, because a
--- crash also ends the transactions.
-CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  UPDATE outbox_home.outbox_copying SET enabled_at = clock_timestamp() WHERE slot_name = slot;
-  SELECT outbox_home.outbox_set_bookmark('open at new rule'::text, slot, open::text, NULL::numeric, true)
-  FROM outbox_home.outbox_open_transactions() AS open WHERE cardinality(open) > 0;
-$function$;
-
-COMMENT ON FUNCTION outbox_note_new_rule(text) IS 'Private: records that the rule for copying has changed.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the IDs of the open transactions of this database that have written something, except for the caller's own
--- transaction.
---
--- outbox_note_new_rule and outbox_note_acknowledged call it when they track which events have safety copies. A safety copy
--- is a row in outbox_copies from which an event can be restored if the slot is lost. A transaction that is open when the
--- rule for storing copies changes may have written events without copies. The callers therefore wait for those transactions
--- to end before they assume that new events have copies.
---
--- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
--- includes the transactions of other databases. Listing too many is safe, because a caller then only waits longer for the
--- listed transactions to end.
-CREATE FUNCTION outbox_open_transactions() RETURNS text[]
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RETURN ARRAY(
-    SELECT backend_xid::text FROM pg_stat_activity
-    WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
-    UNION ALL
-    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database());
-EXCEPTION WHEN insufficient_privilege THEN
-  -- The safe answer includes the transactions of other databases.
-  RETURN ARRAY(
-    SELECT transactionid::text FROM pg_locks
-    WHERE locktype = 'transactionid' AND mode = 'ExclusiveLock' AND granted AND pid IS DISTINCT FROM pg_backend_pid());
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_open_transactions() IS
-  'Private: the other transactions of this database that have written something.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Restores events from their safety copies, and returns the number of copies that it has processed. A safety copy is a row
--- in outbox_copies that preserves an event in case the slot is lost. The function turns the copy into a fallback row, which
--- the relay reads from the outbox table instead of from the slot.
---
--- Only the copies that are due are restored. A copy is due if the slot can no longer deliver the copy's event, and nothing
--- proves that the slot has already delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a
--- slot call this function. max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due
--- copies are restored.
---
--- Each copy has the LSN at which it was written. The function first determines due_before, the LSN below which copies are
--- due. There are three cases:
--- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
---   upgrade. All copies are due.
--- - No connector has taken the slot yet, which means that none has registered for it. The slot cannot deliver anything
---   before its confirmed_flush_lsn, so the copies before that LSN are due. The function does not store that LSN for later
---   calls, because the recovery may still advance the slot.
--- - A connector has taken the slot. outbox_copying.read_from is the LSN since which the slot has skipped no WAL, so only
---   the copies before read_from are due. If read_from is not known yet, the function sets it to confirmed_flush_lsn.
---
--- The function then takes these steps:
--- 1. Each copy records the shard of its event. If the number of shards has changed since a copy was stored, the function
---    computes the copy's shard again.
--- 2. It restores the copies that are due. Each resulting fallback row gets an LSN, and the relay publishes the row before
---    any change that the slot delivers at or after that LSN. A row normally gets the LSN of its copy. Copies from another
---    cluster, however, are older than everything in this server's WAL, so their rows get the LSN 0/1 and are published
---    first.
--- 3. If the copies come from another cluster, the slot's row in outbox_copying describes that cluster too. The function
---    deletes that row once all of those copies are restored.
--- 4. It adds the number of processed copies to the setting outbox.restored_copies of the database session. admin/3_slot.sql
---    and outboxctl recover read that setting to report the total of all calls.
-CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-DECLARE
-  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
-  everything CONSTANT pg_lsn := 'FFFFFFFF/FFFFFFFF';
-  state outbox_home.outbox_copying;
-  confirmed pg_lsn;
-  due_before pg_lsn;
-  served outbox_home.outbox_shards;
-  restored bigint := 0;
-BEGIN
-  PERFORM outbox_home.outbox_track_copies(slot);
-  PERFORM outbox_home.outbox_note_slot_skip(slot);
-  SELECT * INTO STRICT state FROM outbox_home.outbox_copying WHERE slot_name = slot FOR UPDATE;
-  SELECT confirmed_flush_lsn INTO confirmed FROM pg_replication_slots
-  WHERE slot_name = slot AND database = current_database() AND wal_status <> 'lost';
-
-  IF confirmed IS NULL OR state.system_identifier <> this_system THEN
-    due_before := everything;
-  ELSIF NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_lsn >= confirmed) THEN
-    due_before := confirmed; -- no connector has taken the slot, and recovery may still move it
-  ELSIF state.read_from IS NULL THEN
-    UPDATE outbox_home.outbox_copying SET read_from = confirmed WHERE slot_name = slot;
-    due_before := confirmed;
-  ELSE
-    due_before := state.read_from;
-  END IF;
-
-  FOR served IN SELECT * FROM outbox_home.outbox_shards WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) LOOP
-    UPDATE outbox_home.outbox_copies
-    SET shards = served.shards, shard = mod(hashtextextended(event ->> 'aggregate_id', 0) & 9223372036854775807, served.shards)
-    WHERE outbox_table = served.outbox_table AND shards = ANY (ARRAY(SELECT generate_series(1, 64) EXCEPT SELECT served.shards));
-    IF FOUND THEN
-      DELETE FROM outbox_home.outbox_bookmarks WHERE subject IN ('restored copies', 'passed copies');
-    END IF;
-    -- The events of a restored dump or an upgraded cluster are older than everything in this WAL.
-    restored := restored + outbox_home.outbox_restore_shard(
-      slot, served.outbox_table, served.shards, served.shard, due_before, max_rows,
-      CASE WHEN state.system_identifier <> this_system THEN '0/1'::pg_lsn END);
-  END LOOP;
-
-  IF state.system_identifier <> this_system AND (max_rows IS NULL OR restored = 0) THEN
-    DELETE FROM outbox_home.outbox_copying WHERE slot_name = slot;
-  END IF;
-  IF restored > 0 THEN -- recovery reports the total of its session
-    PERFORM set_config(
-      'outbox.restored_copies', (coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0) + restored)::text, false);
-  END IF;
-  RETURN restored;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_restore_copies(text, integer) IS
-  'Private: turns the safety copies that a slot has not provably delivered, and no longer can, into fallback rows. Without max_rows, it takes all.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the time up to which the events of a slot are safe even if the slot is lost, or NULL if no such time is known. An
--- event is safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table. outbox_record_gap
--- uses the result as the start of a possible gap, which is a period whose events may never reach Kafka.
---
--- The connector's heartbeats record how far Kafka has acknowledged the events, and outbox_copying.spilled_at records how
--- far outboxctl spill has stored them. The function ignores a heartbeat or a spill whose recorded time lies in the future.
--- Such a time was recorded before the server's clock was set back.
-CREATE FUNCTION outbox_secured_until(slot text) RETURNS timestamptz
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT greatest(
-    (SELECT max(acknowledged) FROM outbox_home.outbox_heartbeat WHERE slot_name = slot AND beat_at <= clock_timestamp()),
-    (SELECT spilled_at FROM outbox_home.outbox_copying WHERE slot_name = slot AND spilled_at <= clock_timestamp()))
-$function$;
-
-COMMENT ON FUNCTION outbox_secured_until(text) IS
-  'Private: the time up to which the events of a slot are delivered or stored.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. A safety
--- copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
--- Operators call this function, directly or through outboxctl install --copy-after. "after" has one of these values:
--- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
---   event.
--- - "never". Writers store no copies.
--- - "default". The interval is 30 seconds, or longer if the connector reports less often.
---
--- The default depends on the connector because writers learn of Kafka's acknowledgments only from the reports in the
--- connector's heartbeats. If a healthy connector can go more than 30 seconds without reporting an acknowledgment, the
--- default interval is extended to that longer time. Otherwise writers would store copies although the connector is healthy.
-CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  duration interval;
-  previous text;
-BEGIN
-  PERFORM outbox_home.outbox_check_arguments('outbox_set_copy_after'::text, 1, outbox);
-  IF after NOT IN ('never', 'default') OR after IS NULL THEN
-    BEGIN
-      duration := after;
-    EXCEPTION WHEN data_exception THEN
-      duration := NULL;
-    END;
-    IF (duration BETWEEN interval '0' AND interval '1 year') IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = format('outbox_set_copy_after: expected never, default, or an interval between 0s and 1 year, found %L.', after),
-        HINT = 'For example, 0s copies every transient event.';
-    END IF;
-  END IF;
-  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
-  previous := outbox_home.outbox_template_copy_setting(outbox);
-  DELETE FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_copy_times (outbox_table, copy_after) SELECT outbox, duration WHERE after <> 'default';
-  IF outbox_home.outbox_template_copy_setting(outbox) IS DISTINCT FROM previous THEN
-    PERFORM outbox_home.outbox_forget_future_times(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
-    PERFORM outbox_home.outbox_note_new_rule(slot_name) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
-  END IF;
-  PERFORM outbox_home.outbox_regenerate(outbox);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
-  'Sets how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event: an interval, `never`, or `default`. That is 30 seconds, or longer if the connector reports less often. With `0s`, every event is copied. It needs OutboxCdcSource.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the text of the INSERT statement with which a write function stores safety copies. A safety copy is a row of
--- outbox_copies, from which an event can be restored if the slot is lost. outbox_regenerate uses the statement when it
--- generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
--- event.
---
--- The statement reads the WAL insert position for each copy, and stores it as the copy's LSN. Inserting a copy itself
--- writes WAL, so the copies of one call get rising LSNs.
-CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_template_copy_at(outbox, events, 'pg_current_wal_insert_lsn()'::text)
-$function$;
-
-COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
-
--- Returns the same statement as outbox_template_copy, but takes the copy's LSN from the SQL expression "lsn".
---
--- outbox_template_transient uses this form to keep the copies in order. Suppose that inserting event A fires a user's AFTER
--- trigger, which writes event B. The copy of B is then stored before the copy of A. If each copy got the WAL position at
--- which it is stored, B would have the lower LSN. Copies are restored in the order of their LSNs, so B would be restored
--- before A. outbox_template_transient therefore passes a variable that holds the WAL position from before the trigger ran.
-CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_fill($template$INSERT INTO {{copies}} (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-        SELECT {{table_literal}}::regclass, {{shards}}, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, {{shards}}), {{lsn}},
-               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
-        FROM {{events}} AS copied$template$::text,
-    jsonb_build_object('copies', $name$outbox_home.outbox_copies$name$, 'table_literal', quote_literal(outbox::text), 'shards', shards, 'events', events, 'lsn', lsn))
-  FROM outbox_home.outbox_registry WHERE outbox_table = outbox
-$function$;
-
-COMMENT ON FUNCTION outbox_template_copy_at(regclass, text, text) IS 'Private: part of outbox_regenerate.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the name of the custom setting in which a writer's database session caches whether it has to store safety copies.
--- A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
---
--- The templates of the write functions use the setting's name. The name contains a hash of four values: the outbox, its
--- slot, its number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has
--- acknowledged nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached
--- under the old name is not used.
---
--- The result is NULL if the writers of the outbox never store copies. That is the case if the registered relay is not
--- "cdc", if the table is partitioned, or if outbox_set_copy_after has set "never".
-CREATE FUNCTION outbox_template_copy_setting(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT 'outbox.copies_' || to_hex(hashtextextended(concat_ws(' ', outbox, slot_name, shards, extract(epoch FROM copy_after)::float8), 0))
-  FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table LEFT JOIN outbox_home.outbox_copy_times AS chosen USING (outbox_table)
-  WHERE outbox_table = outbox AND relay = 'cdc' AND relkind = 'r' AND (chosen IS NULL OR copy_after IS NOT NULL)
-$function$;
-
-COMMENT ON FUNCTION outbox_template_copy_setting(regclass) IS
-  'Private: the setting in which a session keeps whether to store safety copies, or NULL if the outbox has none.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Adds a row for a slot to outbox_copying, unless the slot already has one. That table holds each slot's state for safety
--- copies. A safety copy is a stored copy of an event, from which the event can be restored if the slot is lost. The
--- functions that handle heartbeats, serve "outboxctl spill" or restore copies call this function before they use the row.
---
--- The row's column read_from is an LSN after which the slot has skipped no WAL. The slot itself delivers the events after
--- that LSN, so only earlier events have to be restored from their safety copies. The initial value of read_from depends on
--- whether copies already exist:
---
--- - If there are no copies, there is nothing to restore, and read_from starts at the lowest LSN, 0/0.
--- - If there are copies, they were made for another slot, and this slot cannot be assumed to deliver their events.
---   read_from then starts as NULL, which means that the LSN is unknown until a connector has started to read the slot.
-CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  -- Copies that exist already were made for another slot, and prove nothing about this one.
-  INSERT INTO outbox_home.outbox_copying (slot_name, system_identifier, read_from)
-  SELECT slot, system_identifier, CASE WHEN NOT outbox_home.outbox_has_copies(slot) THEN '0/0'::pg_lsn END
-  FROM pg_control_system() WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot)
-  ON CONFLICT DO NOTHING
-$function$;
-
-COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox_copying.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard", records
 -- that an operator has discarded or corrected an event. The slot can still deliver the original version of that event
 -- again. The CDC relay calls this function to recognize the original, so that it does not publish it.
 --
 -- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
--- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
+-- - Normally, lsn is the event's LSN as a number, and table_of is NULL. The entry applies only to the change with that
 --   event ID and that LSN.
--- - The event may have been a "fallback row", which the relay reads from the outbox table instead of the slot. The relay
---   does not know the LSN of such a row's insert. lsn is then only an upper bound, and fallback_of names the event's outbox
+-- - The relay may have read the event from the outbox table instead of the slot. In that case, the relay
+--   does not know the LSN of such a row's insert. lsn is then only an upper bound, and table_of names the event's outbox
 --   as schema.table. The entry applies to every change of that outbox that has the event's ID and an LSN below the bound.
-CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
+CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, table_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
@@ -8732,7 +6138,7 @@ SET jit = off
 AS $function$
   SELECT (discard.lsn - '0/0')::bigint, discard.event_id, nspname || '.' || relname
   FROM outbox_home.outbox_held_discards AS discard
-  LEFT JOIN pg_class AS class ON class.oid = discard.fallback_of LEFT JOIN pg_namespace AS home ON home.oid = relnamespace
+  LEFT JOIN pg_class AS class ON class.oid = discard.table_of LEFT JOIN pg_namespace AS home ON home.oid = relnamespace
   WHERE discard.event_id = ANY (event_ids) AND discard.slot_name || '' = slot
 $function$;
 
@@ -8815,40 +6221,19 @@ EXECUTE pg_catalog.replace($source$
 -- From this call on, outbox_cdc_hold lets only this session store ("hold") events for the slot in outbox_held, the table of
 -- events that the relay cannot send yet.
 --
--- The function also prunes the table outbox_held_discards, whose entries are called "discards". An operator can discard an
--- undelivered event, or correct its content. In both cases, the original event must not be published, but the slot can send
--- ("repeat") it again. A discard records the ID and the LSN of the original, so that the relay recognizes and skips it.
---
--- The function deletes two kinds of discard:
--- 1. Discards whose LSN is before the slot's restart_lsn. The slot cannot repeat those events. However, outboxctl spill may
---    have moved such an event from the slot into outbox_held, and the relay then still needs the discard to skip the event.
---    These discards are therefore deleted only if the slot has no spilled events. Spilled events are the rows of
---    outbox_held that have a negative value in the column "place".
--- 2. Discards whose LSN is beyond the end of the WAL. They were restored from another server's dump, and could wrongly
---    match an event that this server writes later.
---
--- For the first kind, the function reads restart_lsn first and outbox_held second, because a spill may be running at the
--- same time. A spill commits its rows before it advances the slot. So if the function sees the advanced restart_lsn, it
--- also sees the spilled rows.
+-- The function also prunes outbox_held_discards, which lets the relay recognize a discarded or corrected event if the slot
+-- sends it again. It deletes the entries before the slot's restart_lsn, because the slot cannot repeat those events. It
+-- also deletes those beyond the end of the WAL, which come from another server's dump and could match a later event here.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  passed_lsn pg_lsn;
-BEGIN
-  INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true;
-
-  -- Forgets the discards that nothing can repeat. The slot cannot repeat a change before its restart_lsn, but a spill
-  -- may have stored that change. A spill commits before it advances the slot, so the slot is read first.
-  SELECT restart_lsn INTO passed_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
+  INSERT INTO outbox_home.outbox_held_slots (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, is_served = true;
   DELETE FROM outbox_home.outbox_held_discards
-  WHERE slot_name = slot AND lsn < passed_lsn
-    AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
-  -- A discard beyond the end of the WAL was restored from another server's dump, and could match a later event here.
-  DELETE FROM outbox_home.outbox_held_discards WHERE slot_name = slot AND lsn > outbox_home.outbox_wal_end();
-END
+  WHERE slot_name = slot AND (
+    lsn < (SELECT restart_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot AND database = current_database())
+    OR lsn > (SELECT outbox_home.outbox_wal_end()));
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
@@ -8893,8 +6278,7 @@ EXECUTE pg_catalog.replace($source$
 -- The four arrays have one element for each event. An event is identified by its place, which is its sequence number in
 -- outbox_held. The outcome is one of these:
 --
--- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
---   retained row in the outbox table, the function marks that row as published.
+-- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held, and settles its row.
 -- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
 -- - Any other outcome, such as 'parked': the event has to stay in outbox_held. The function stores the outcome as the
 --   event's new state.
@@ -8941,7 +6325,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
-  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
+  'Private: deletes the held events that Kafka has acknowledged and settles their rows, and records why others stay.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8999,39 +6383,19 @@ EXECUTE pg_catalog.replace($source$
 -- event. Each event gets the next sequence number, which is called its "place". The function returns the last place that
 -- was assigned before this call.
 --
--- An event reaches the relay in one of two ways. A "streamed" event comes through the slot, and has an LSN. A fallback row
--- is read from the outbox table, and has no LSN. The same event can arrive in both ways.
+-- An event that has come through the slot has an LSN. An event that the relay has read from the outbox table has none.
 --
 -- 1. The function reserves the places. "session" identifies the relay's current connection to the slot. The relay has
 --    registered that session with outbox_cdc_held_begin. The call fails if another session has since registered for the
 --    slot.
 -- 2. The function finds each event's outbox by the table name in the event. It uses default_outbox if that table has been
---    renamed or dropped, or if the event is a logical decoding message that names no outbox.
+--    renamed or dropped.
 -- 3. If an event is already stored, the function moves it to its new place at the end, to keep the events in the order of
 --    the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay then
 --    restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B. Moving B
---    to the end puts B behind A again.
--- 4. The function inserts the events that are not stored yet, except those that an operator has discarded.
---
--- Step 3 has two exceptions:
--- - A stored fallback row is never moved. The relay stores a fallback row only while no event is in flight to Kafka, and
---   does not receive that row again, so there is no order to restore.
--- - A streamed event is not moved if an earlier session has stored a fallback row of the same aggregate behind it. The
---   fallback row keeps its place, so moving the streamed event would reverse the order of the two.
---
--- For step 4, the table outbox_held_discards lists the discarded events. The relay checks that table itself, but an
--- operator can discard an event between that check and this call. The function therefore checks again, for each event whose
--- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, so they may try
--- to send a discarded event again. If that fails, they must be able to "park" the event again, which means to store it as
--- undeliverable.
---
--- An operator can also discard an event, and later ask to publish it after all, which is called a "replay". Step 4 must
--- store the replayed event, although its ID is listed as discarded. For a streamed event, the function tells the original
--- from the replay by the LSN. A fallback row has no LSN, so the function looks for the row's "flag" instead. The flag is
--- the entry in outbox_fallback that marks a row of the outbox as a fallback row. A discard deletes the flag, and a replay
--- creates a new one. For a fallback row that is listed as discarded, there are thus two cases:
--- - The row has no flag. The relay must have read the row before the operator discarded it, so the event is not stored.
--- - The row has a flag. The event has been replayed since the discard, so it is stored.
+--    to the end puts B behind A again. An event that was stored from the table keeps its place.
+-- 4. The function inserts the events that are not stored yet, except those that an operator has discarded. The relay
+--    checks outbox_held_discards itself, but an operator can discard an event between that check and this call.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9040,22 +6404,18 @@ SET jit = off
 AS $function$
 DECLARE
   place_before bigint;
-  inherited bigint;
-  -- For the events of an outbox that was renamed or dropped, and for messages that name none.
+  -- For the events of an outbox that was renamed or dropped.
   default_outbox CONSTANT regclass := coalesce(
     (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
     (SELECT min(outbox_table) FROM outbox_home.outbox_registry)::regclass);
 BEGIN
   UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
   WHERE slot_name = slot AND relay_session = session
-  RETURNING last_place - jsonb_array_length(events), session_place INTO place_before, inherited;
+  RETURNING last_place - jsonb_array_length(events) INTO place_before;
   IF NOT FOUND THEN
     RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
   END IF;
 
-  -- After a restart, the slot repeats events that are stored here, and others that were in flight before them. Moving
-  -- each stored one to the end restores their order. A fallback row has no LSN, and can be the copy of a streamed event.
-  -- It is stored only when nothing is in flight, and is not repeated, so it and the events before it keep their places.
   WITH outboxes AS MATERIALIZED (
     SELECT outbox_table, nspname || '.' || relname AS table_name
     FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
@@ -9063,20 +6423,17 @@ BEGIN
     SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
            (SELECT place FROM outbox_home.outbox_held AS held
             WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
-              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END
-              AND coalesce(held.row_position = event.position, true) LIMIT 1) AS old_place
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox AND held.row_position = event.position
+                       ELSE held.lsn = event.lsn AND coalesce(held.row_position = event.position, true) END LIMIT 1) AS old_place
     FROM ROWS FROM (jsonb_to_recordset(events) AS (
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[], unless_discarded boolean, position bigint)) WITH ORDINALITY AS event,
+      names text[], types text[], texts text[], position bigint)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
     UPDATE outbox_home.outbox_held AS held
     SET place = given.new_place, lsn = given.lsn, row_position = given.position,
         stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
-    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
-      SELECT FROM outbox_home.outbox_held AS later
-      WHERE later.lsn IS NULL AND later.row_position IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
-        AND later.place > held.place AND later.place <= inherited OFFSET 0))
+    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL)
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
     column_names, column_types, column_texts, bytes, stored_lsn, row_position)
@@ -9085,20 +6442,11 @@ BEGIN
          CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position
   FROM given
   WHERE old_place IS NULL
-    -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
-    -- park the event again, so they do not set unless_discarded.
+    -- A discard settles its row, so a pending row that the relay has read from the table is another event.
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
-      WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND CASE
-          WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn
-          WHEN discard.fallback_of <> given.outbox THEN false
-          WHEN given.lsn IS NOT NULL THEN given.lsn < discard.lsn
-          -- A discard settles its row, so a pending row that the relay has read from the table is another event.
-          WHEN given.position IS NOT NULL THEN false
-          -- The discard has deleted the flag of a fallback row that the relay had already read. A replay has a new flag.
-          ELSE NOT EXISTS (SELECT FROM outbox_home.outbox_fallback AS flag WHERE flag.outbox_table = given.outbox AND flag.id = given.id)
-        END);
+      WHERE discard.event_id = given.id AND discard.slot_name || '' = slot
+        AND CASE WHEN discard.table_of IS NULL THEN given.lsn = discard.lsn ELSE discard.table_of = given.outbox AND given.lsn < discard.lsn END);
   RETURN place_before;
 END
 $function$;
@@ -9187,7 +6535,7 @@ DECLARE
 BEGIN
   WITH own AS (
     SELECT place, aggregate_hash, CASE WHEN row_position > baseline THEN baseline + 1::numeric ELSE row_position END AS rank
-    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > 0 AND outbox_table = outbox),
+    FROM outbox_home.outbox_held WHERE slot_name = slot AND outbox_table = outbox),
   ranked AS MATERIALIZED (
     SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
     FROM own WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
@@ -9208,10 +6556,9 @@ EXECUTE pg_catalog.replace($source$
 -- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
 -- there is no such standby.
 --
--- The CDC relay and outboxctl spill call this function after they have moved events from the logical slot "slot" into a
--- table. They may advance the logical slot only when the standbys have received the table's new rows. Otherwise, a
--- standby's synchronized copy of the slot could move past the events before the rows arrive. If that standby were then
--- promoted, it would have the events neither in the slot nor in the table.
+-- The CDC relay calls this function before it sends rows from a table, and after it has stored held events. It continues
+-- only when the standbys have received those rows. Otherwise, a standby's synchronized copy of the slot could move past
+-- events that the standby does not have, or Kafka could get an event that a failover undoes.
 --
 -- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
 -- such a standby by either of these signs:
@@ -9328,7 +6675,7 @@ EXECUTE pg_catalog.replace($source$
 --    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
 --    that the corrected event replaces it.
 -- 3. It corrects the events that are unpublished rows of the outbox table.
--- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
+-- 4. After the last batch, it calls outbox_resume_repaired, which makes the relays pick up the corrected events.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -9349,7 +6696,7 @@ BEGIN
       FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
     FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
       AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox) IS TRUE
     RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
   INSERT INTO outbox_home.outbox_held_discards
   SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
@@ -9361,7 +6708,7 @@ BEGIN
      FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
      WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
   USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
-  PERFORM outbox_home.outbox_resume_repaired(outbox, event_ids, is_last);
+  PERFORM outbox_home.outbox_resume_repaired(outbox) WHERE is_last;
 END
 $function$;
 
@@ -9370,59 +6717,15 @@ COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Keeps the relay from publishing the original of an event that an operator has discarded or corrected, if that event was a
--- fallback row. A fallback row is an event that the relay reads from the outbox table, because the slot may be unable to
--- deliver it. After a correction, only the corrected version may be published. outbox_resolve_held and
--- outbox_resume_repaired call this function.
---
--- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
--- function deletes the two things that could make the relay send the original:
---
--- 1. The row's entry in outbox_fallback. This entry is called a "flag", and tells the relay to publish the row.
--- 2. A second copy of the event in outbox_held, the table of the events that the relay cannot send yet. A fallback row can
---    reach the relay twice: the relay reads the row from the outbox table, and the slot can also deliver the row's insert.
---    After a restart, the relay may have read that insert, and queued it in outbox_held behind the fallback row. This
---    queued copy stays only if an operator has corrected the copy itself.
---
--- The caller has locked the slot's row in outbox_held_slots, so that no relay queues another copy meanwhile.
-CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-SET jit = off
-AS $function$
-BEGIN
-  IF NOT EXISTS (SELECT FROM outbox_home.outbox_held_discards WHERE fallback_of = outbox) THEN
-    RETURN;
-  END IF;
-  DELETE FROM outbox_home.outbox_fallback AS flag USING outbox_home.outbox_held_discards AS remembered
-  WHERE flag.outbox_table = outbox AND remembered.fallback_of = outbox AND remembered.event_id = flag.id AND flag.lsn <= remembered.lsn;
-  -- A copy that was itself corrected stays.
-  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
-  WHERE remembered.fallback_of = outbox AND held.event_id = remembered.event_id
-    AND (held.outbox_table = outbox AND held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
-    AND NOT EXISTS (
-      SELECT FROM outbox_home.outbox_held_discards AS own
-      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_delete_repeats(regclass) IS
-  'Private: deletes the flags and the queued copies of the fallback rows that an operator has discarded or corrected.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
 -- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
 --
--- 1. The function deletes the events from outbox_held, where the CDC relay stores the events that it cannot send yet. That
---    table also stores spilled events, which outboxctl spill has moved out of a stalled slot. Spilled events cannot be
---    discarded, so the function leaves them there.
+-- 1. The function deletes the events from outbox_held, where the CDC relay stores the events that it cannot send yet.
 -- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
--- 3. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded.
---    That record is for the command "outboxctl replay", which sends published rows again. The command omits the events in
---    outbox_discarded, unless the operator names them by ID.
--- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays notice the discarded events of
---    all batches.
+-- 3. It settles the rows of those events, and marks the rows that wait for the polling relay, which have -1 as their LSN.
+-- 4. It records in outbox_discarded the IDs of the rows that stay. "outboxctl replay" omits those events, unless the
+--    operator names them by ID.
+-- 5. After the last batch, it calls outbox_resume_repaired, which makes the relays notice the changes.
 CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9430,24 +6733,31 @@ SET enable_seqscan = off
 SET jit = off
 AS $function$
 DECLARE
-  held_ids uuid[];
+  of_slot record;
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
-  WITH deleted AS (
-    DELETE FROM outbox_home.outbox_held
-    WHERE event_id = ANY (event_ids)
-      AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING slot_name, lsn, stored_lsn, event_id),
-  remembered AS (
-    INSERT INTO outbox_home.outbox_held_discards
-    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
-    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-  SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
+
+  FOR of_slot IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE event_id = ANY (event_ids)
+        AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox) IS TRUE
+      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
+    remembered AS (
+      INSERT INTO outbox_home.outbox_held_discards
+      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
+      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
+    SELECT slot_name, array_agg(row_position) AS positions, array_agg(event_id) AS ids FROM deleted GROUP BY slot_name
+  LOOP
+    PERFORM outbox_home.outbox_settle_held(of_slot.slot_name, outbox, of_slot.positions, of_slot.ids);
+  END LOOP;
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
+  USING ARRAY(SELECT id FROM unnest(event_ids, lsns) AS given (id, lsn) WHERE lsn = -1);
   EXECUTE format(
-    'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
-     INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$outbox_home.outbox_discarded$name$)
+    'INSERT INTO %s SELECT $2, id FROM %s WHERE id = ANY ($1) AND published_at >= now() ON CONFLICT DO NOTHING',
+    $name$outbox_home.outbox_discarded$name$, outbox)
   USING event_ids, outbox;
-  PERFORM outbox_home.outbox_resume_repaired(outbox, held_ids, is_last);
+  PERFORM outbox_home.outbox_resume_repaired(outbox) WHERE is_last;
 END
 $function$;
 
@@ -9456,16 +6766,12 @@ COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
--- outbox_status. Both are NULL if there is no problem.
---
--- Both kinds of event wait in the table outbox_held. A held event is one that the CDC relay has read but cannot send yet. A
--- spilled event is one that "outboxctl spill" has moved out of the slot. The column "place" is a sequence number, which is
--- positive for held events and negative for spilled events.
+-- Returns the code and the message of the first problem with an outbox's held events, for the view outbox_status. Both are
+-- NULL if there is no problem. A held event is one that the CDC relay has read but cannot send yet.
 --
 -- The problems are checked in this order:
 --
--- 1. held_stranded: there are held or spilled events, but no connector sends them.
+-- 1. held_stranded: there are held events, but no connector sends them.
 -- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
 -- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
 -- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.
@@ -9483,15 +6789,7 @@ AS $function$
   FROM (
     SELECT slot_name FROM outbox_home.outbox_held_slots
     WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
-  UNION ALL
-  SELECT 'held_stranded', format(
-    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource on that slot until they are delivered (docs/operations/undeliverable-events.md).',
-    outbox, known.slot_name)
-  FROM (
-    SELECT slot_name FROM outbox_home.outbox_spills
-    WHERE NOT is_served OR slot_name NOT IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE relay IN ('cdc', 'switching')) OFFSET 0) AS known,
-  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place < 0 AND outbox_table = outbox LIMIT 1) AS held
+  LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
   SELECT waiting.state, format(waiting.text || ' If the topic is a mistake, correct or discard them by ID; the oldest is %s.', outbox, held.topic, held.event_id)
   FROM (VALUES
@@ -9510,7 +6808,7 @@ AS $function$
     outbox, topic)
   FROM (
     SELECT topic, reason FROM outbox_home.outbox_held
-    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, 'queued'::text))
+    WHERE outbox_table = outbox AND state = 'queued' AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox))
     ORDER BY committed_at LIMIT 1000) AS oldest
   WHERE reason = 'topic_unavailable'
   LIMIT 1
@@ -9526,8 +6824,8 @@ EXECUTE pg_catalog.replace($source$
 -- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
 -- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
 -- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
--- together with its LSN. An event that the relay has read from the outbox table instead of the slot (a "fallback row") has
--- no LSN. The function returns 0 as its LSN.
+-- together with its LSN. An event that the relay has read from the outbox table instead of the slot has no LSN. The
+-- function returns 0 as its LSN.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
 -- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
@@ -9591,15 +6889,10 @@ EXECUTE pg_catalog.replace($source$
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events, and marks their rows. It records them in
+--    contains its ID. If "discard" is true, the function deletes the events, and settles their rows. It records them in
 --    outbox_held_discards, so that the relay omits them if the slot redelivers them.
 --    If "discard" is false, the function changes the events' state
 --    to 'queued'. In that case, event_ids can be NULL to release all parked events.
--- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
---    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
---    sending it.
--- 4. It deletes the events' copies from outbox_copies. Recovery restores events from those copies after the loss of the
---    slot. It would otherwise bring back a discarded event, or the original of a corrected event.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9632,9 +6925,6 @@ BEGIN
       RETURNING event_id)
     SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
-  PERFORM outbox_home.outbox_delete_repeats(outbox);
-  -- Recovery would bring a discarded event back, or the original of a corrected one.
-  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
 END
 $function$;
@@ -9645,19 +6935,11 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Makes the relays pick up the events that an operator has corrected or discarded. outboxctl passes such events in batches
--- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
--- true for the last batch.
---
--- For every batch, the function deletes the copies that the table outbox_copies has of the events in event_ids. Recovery
--- after the loss of the slot would otherwise restore a discarded event, or the original of a corrected event, from its
--- copy.
---
--- Two more steps take locks that block the relays, so they run only after the last batch:
+-- to outbox_correct_pending or outbox_discard_pending, and both call this function after the last batch, because it takes
+-- locks that block the relays.
 --
 -- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
---    number, it rereads outbox_held, the table of the events that it could not send yet. The function also calls
---    outbox_delete_repeats. That call concerns the corrected or discarded events that the relay had read from the outbox
---    table instead of the slot. It keeps the relay from sending their original versions.
+--    number, it rereads outbox_held, the table of the events that it could not send yet.
 -- 2. The polling relay "parks" an event that it cannot send, by listing the event in the table <outbox>_parked. The
 --    function deletes the entries of the corrected and discarded events, so that those events are not parked any more. This
 --    cannot be done batch by batch. Until this transaction commits, the relay sees the events unchanged, so it may park an
@@ -9667,7 +6949,7 @@ EXECUTE pg_catalog.replace($source$
 -- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
 -- changed after a savepoint gets the ID of a subtransaction as its xmin.
-CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
+CREATE FUNCTION outbox_resume_repaired(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET jit = off
@@ -9675,14 +6957,9 @@ AS $function$
 DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
 BEGIN
-  -- Recovery would bring a discarded event back, or the original of a corrected one.
-  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
-  -- The relays wait for the following locks, so only the last batch takes them.
-  IF is_last THEN
-    UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
-    PERFORM outbox_home.outbox_delete_repeats(outbox);
-  END IF;
-  IF is_last AND parked IS NOT NULL THEN
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+
+  IF parked IS NOT NULL THEN
     -- This includes the events that the relay has parked since this transaction changed them.
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
     EXECUTE format(
@@ -9691,34 +6968,8 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
+COMMENT ON FUNCTION outbox_resume_repaired(regclass) IS
   'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the outbox's baseline, which is a value of the column "position". Every row with a position above the baseline
--- was written after the slot was created, so the slot has seen that row. A row at or below the baseline may be older than
--- the slot, so the slot may have missed it.
---
--- outbox_mark_published therefore marks only rows above the baseline as published. Other callers, such as outbox_resend,
--- use the baseline to find the rows that the slot may have missed.
---
--- The result is NULL if no baseline is recorded, or if the recorded baseline belongs to another server, slot, publication
--- or number of shards.
-CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, outbox_home, pg_temp
-AS $function$
-  SELECT mark.baseline
-  FROM outbox_marks AS mark
-  JOIN pg_catalog.pg_control_system() AS server ON server.system_identifier = mark.system_identifier
-  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
-    AND mark.slot_name = slot AND mark.shards = outbox_baseline.shards
-    AND mark.publication_entry = outbox_publication_entry(outbox, publication, outbox_baseline.shards)
-$function$;
-
-COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
-  'Part of outbox_mark_published and outbox_resend.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9781,79 +7032,8 @@ COMMENT ON FUNCTION outbox_cleanup(interval, integer, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the LSN that the slots of all shards have confirmed, which is the lowest of their values of confirmed_flush_lsn.
--- "slot" is the name from which the shards' slot names are derived. outbox_mark_published and outbox_change_shards use the
--- result to find out how far the relays have published.
---
--- The result is NULL in two cases, in which the confirmed LSNs do not prove that the earlier events were published:
---
--- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot. The function
---   also records this skip, by calling outbox_note_slot_skip.
--- - A shard has no slot. That shard may have published less than the other shards have confirmed.
-CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT min(s.confirmed_flush_lsn)
-  FROM generate_series(0, shards - 1) AS shard
-  JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
-  HAVING count(s.confirmed_flush_lsn) = shards AND NOT bool_or(outbox_home.outbox_note_slot_skip(s.slot_name::text))
-$function$;
-
-COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_published and outbox_change_shards.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Deletes an outbox's entry in outbox_marks if that entry is stale, and returns whether it did so.
---
--- The entry contains the "baseline", which is a value of the outbox's column "position". outbox_mark_published and
--- outbox_resend assume that every outbox row with a higher position has reached the slot. If that assumption is wrong, the
--- entry is stale: a row that the relay never received could be marked as published, or left out of a resend. Both functions
--- therefore call this function first. It detects two cases:
---
--- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. A fallback row is an event
---    that stays in the outbox table because the slot cannot deliver it. This case occurs if Debezium's PostgresConnector
---    reads the slot, because that connector does not register. Suppose that its slot is lost and then recreated. The events
---    that were written while the slot was lost are fallback rows, which PostgresConnector does not publish. These rows are
---    the only sign that the slot was recreated.
--- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
---    were not inserted into the outbox, so they have not reached any slot. Attaching the table created its row in
---    pg_inherits. The function therefore looks for outbox rows whose xmin is at least as old as the xmin of that catalog
---    row.
-CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-DECLARE
-  seen_after CONSTANT bigint := (SELECT baseline FROM outbox_home.outbox_marks WHERE outbox_table = outbox);
-  is_stale boolean := (outbox_home.outbox_entry(outbox)).relay = 'unknown'
-    AND seen_after < (SELECT max(position) FROM outbox_home.outbox_fallback WHERE outbox_table = outbox);
-BEGIN
-  -- No slot has seen the rows that a table had before it was attached as a partition.
-  IF is_stale IS NOT TRUE AND outbox_home.outbox_entry(outbox) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(outbox)
-     AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = outbox) THEN
-    EXECUTE format(
-      'SELECT EXISTS (
-         SELECT FROM %s AS event JOIN pg_inherits AS attached ON inhrelid = event.tableoid
-         WHERE published_at IS NULL AND position > $1 AND age(event.xmin) >= age(attached.xmin) AND age(attached.xmin) >= 0)', outbox)
-    INTO is_stale USING seen_after;
-  END IF;
-  IF is_stale THEN
-    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
-  END IF;
-  RETURN is_stale IS TRUE;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
-  'Private: discards what outbox_mark_published knew if rows have since entered the table without passing the slot.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns a value of the outbox's column "position" that no unpublished row exceeds. outbox_start_marks and outbox_resend
--- call it. The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds. outbox_renew_baseline
+-- calls it. The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
 -- an unpublished row. The sequence alone is not enough, because rows that were loaded with explicit positions can lie above
 -- it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
@@ -9874,7 +7054,7 @@ COMMENT ON FUNCTION outbox_highest_position(regclass) IS 'Private: a position th
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the last value that the sequence of the outbox's column "position" has handed out. Housekeeping, recovery and the
+-- Returns the last value that the sequence of the outbox's column "position" has handed out. The status and the
 -- CDC relay's checks use it to find out how far writers have got. The function does not use max(position), because that
 -- would miss the positions of rows that are not committed yet.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
@@ -9892,218 +7072,23 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Part of outbox_mark_published and outbox_resend.';
+COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Private: the last position that an outbox has handed out.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets published_at of the retained rows that the CDC relay has published, and returns their number. Setting this column is
--- called marking. A retained row is an event that stays in the outbox table after it has been published. Housekeeping jobs
--- call this function regularly, because outbox_cleanup deletes only marked rows.
---
--- Marking a row takes two calls. Each call records up to "batch" unmarked rows in the table outbox_marks. A later call
--- marks those rows once the slot shows that they have been published. outbox_mark_rows, below, does that work.
---
--- Nothing is marked in these cases:
--- - The outbox is polled. The polling relay marks its rows itself.
--- - The outbox's entry in outbox_marks is stale, so that rows could be marked although they have never reached the slot.
---   outbox_discard_stale_marks detects this case, and deletes the entry.
--- - The relay has not yet shown that it still receives the outbox's inserts. outbox_marks_await_read, below, detects this
---   case.
+-- Returns 0, because both relays mark their rows themselves. Scheduled jobs of services call this function before they
+-- delete old rows and create partitions, and would not get that far if it were missing.
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-BEGIN
-  IF entry.relay = 'polling' THEN
-    RAISE WARNING 'outbox_mark_published: nothing is marked, because the polling relay of % marks its rows itself.', outbox;
-    RETURN 0;
-  ELSIF outbox_home.outbox_discard_stale_marks(outbox) OR outbox_home.outbox_marks_await_read(outbox) THEN
-    RETURN 0;
-  END IF;
-  RETURN outbox_home.outbox_mark_rows(
-    batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'), coalesce(publication, entry.publication_name::name, 'outbox'),
-    coalesce(shards, entry.shards, 1));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
-  'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
-
--- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. Marking has
--- to wait until the CDC relay has read a row or probe of this outbox that is newer than the recorded rows. Such a read
--- shows that the outbox's inserts still arrive through the slot. A probe is a test row that the relay inserts for this
--- purpose, and never publishes.
---
--- On a standby, this function returns false, so that outbox_mark_published goes on to its first write. That write fails
--- with the error for a read-only transaction. The failure is intended, because job schedulers recognize a standby by that
--- error.
-CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
-LANGUAGE sql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  -- On a standby, the caller's first write then fails as read-only, which schedulers recognize.
-  SELECT NOT pg_is_in_recovery() AND EXISTS (
-    SELECT FROM outbox_home.outbox_marks AS mark
-    JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
-    JOIN outbox_home.outbox_reads AS reads ON reads.outbox_table = outbox AND reads.slot_name = shard.slot_name
-    JOIN outbox_home.outbox_slots AS known ON known.slot_name = shard.slot_name AND known.relay_lsn = reads.relay_lsn
-    WHERE mark.outbox_table = outbox AND mark.noted_lsn > reads.read_lsn AND mark.noted_lsn <= pg_current_wal_insert_lsn()
-      AND outbox_home.outbox_slot_skip(shard.slot_name) IS NULL)
-  AND outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer) IS NULL
-$function$;
-
-COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
-  'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
-
--- Marks rows as published for outbox_mark_published, and returns their number. A row can be marked once the slot has
--- confirmed the LSN of the row's commit, but a row does not record that LSN. Marking a row therefore takes two calls. The
--- first call stores a "note", which consists of the visible rows and of the LSN at the end of the WAL. The LSN is read
--- after the rows, so all these rows have committed before it. A later call marks the noted rows once the slot has confirmed
--- the noted LSN. See docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
---
--- Rows that were committed before the slot was created have never reached the slot, and must not be marked. The "baseline"
--- excludes them. It is a value of the outbox's column "position", chosen so that every row with a higher value has reached
--- the slot. The function notes only rows above the baseline. The outbox's row in outbox_marks stores both the note and the
--- baseline.
---
--- The function takes these steps:
---
--- 1. If the slot or the publication cannot deliver events, the function deletes the note and the baseline, logs a warning
---    and returns 0.
--- 2. If no baseline is stored for this server, slot, publication and number of shards, the function stores one and returns
---    0.
--- 3. It locks the outbox's row in outbox_marks. If a concurrent call has that lock, the function returns 0 and leaves the
---    work to that call.
--- 4. It checks the noted LSN. An LSN beyond the current end of the WAL comes from another server or timeline ("another
---    history"), so the function ignores the note and continues with step 6. For any other note, the function returns 0
---    unless the slot has confirmed the noted LSN.
--- 5. It marks the noted rows, except those whose events are in outbox_held, because those events have not been published.
---    The relay stores an event in outbox_held before it lets the slot advance past the event. The function reads
---    outbox_held only after step 4 has read the slot's confirmed LSN, so it sees every held event that the slot has passed.
--- 6. It notes the next batch of unpublished rows above the baseline. It reads the end of the WAL in a separate, later
---    statement, so that the LSN is read after the snapshot in which those rows were visible.
-CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
-RETURNS integer
-LANGUAGE plpgsql
-SET enable_seqscan = off
-SET search_path = pg_catalog, outbox_home, pg_temp
-AS $function$
-DECLARE
-  is_not_held CONSTANT text := pg_catalog.format(
-    'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) %L::regclass OFFSET 0)', outbox);
-  obstacle text;
-  state record;
-  confirmed boolean;
-  marked integer := 0;
-  visible bigint[];
-  not_held text;
-BEGIN
-  PERFORM outbox_check_arguments('outbox_mark_published', batch, outbox);
-  IF pg_catalog.pg_current_xact_id_if_assigned() IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'active_sql_transaction',
-      MESSAGE = 'outbox_mark_published: expected a transaction that has written nothing yet, found one that has.',
-      HINT = 'Call it in a separate transaction. Otherwise the rows that this one has written would be recorded before they are committed.';
-  END IF;
-  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
-  IF obstacle IS NOT NULL THEN
-    DELETE FROM outbox_marks AS mark
-    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox
-      AND mark.slot_name = slot AND mark.shards = outbox_mark_rows.shards;
-    RAISE WARNING 'outbox_mark_published: nothing is marked, because %.', obstacle;
-    RETURN 0;
-  END IF;
-
-  IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
-    PERFORM outbox_start_marks(outbox, slot, publication, shards);
-    RETURN 0;
-  END IF;
-  SELECT * INTO state FROM outbox_marks AS mark
-  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE SKIP LOCKED;
-  IF NOT FOUND THEN
-    RETURN 0; -- another call is at it
-  END IF;
-
-  -- An LSN that lies ahead is one of another history: the note says nothing here.
-  IF state.noted_lsn <= pg_catalog.pg_current_wal_insert_lsn() THEN
-    confirmed := outbox_confirmed(slot, shards) >= state.noted_lsn;
-    IF confirmed IS NOT TRUE THEN
-      RETURN 0;
-    END IF;
-    -- Only now: an event is held before the slot passes it.
-    not_held := CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END;
-    PERFORM pg_catalog.set_config('outbox.marking', 'on', true);
-    EXECUTE pg_catalog.format(
-      'UPDATE %1$s SET published_at = pg_catalog.clock_timestamp()
-       WHERE published_at IS NULL AND position = ANY (ARRAY(
-         SELECT position FROM %1$s AS event
-         WHERE published_at IS NULL AND position = ANY ($1) %2$s
-         ORDER BY position
-         FOR NO KEY UPDATE SKIP LOCKED))', outbox, not_held)
-    USING state.noted_positions;
-    GET DIAGNOSTICS marked = ROW_COUNT;
-    PERFORM pg_catalog.set_config('outbox.marking', '', true);
-  END IF;
-
-  EXECUTE pg_catalog.format(
-    'SELECT pg_catalog.array_agg(position) FROM (
-       SELECT position FROM %s AS event
-       WHERE published_at IS NULL AND position > $1 %s
-       ORDER BY position LIMIT $2) AS visible',
-    outbox, CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN is_not_held END)
-  INTO visible
-  USING state.baseline, batch;
-  -- A statement of its own: the LSN has to be read after the snapshot.
-  UPDATE outbox_marks AS mark
-  SET noted_positions = visible,
-      noted_lsn = CASE WHEN visible IS NOT NULL THEN pg_catalog.pg_current_wal_insert_lsn() END
-  WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox;
-  RETURN marked;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
-  'Private: part of outbox_mark_published.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a new baseline for an outbox in outbox_marks. The baseline is a value of the outbox's column "position", chosen
--- so that every row with a higher position reaches the slot. The callers of this function include outbox_mark_published,
--- outbox_resend and the registration of the CDC relay.
---
--- A slot never delivers the rows that were committed before the slot was created, so outbox_mark_published must not mark
--- those rows as published. It therefore marks only rows above the baseline.
---
--- The caller must already have checked that the slot and the publication exist. This function then takes the outbox's
--- highest position as the baseline. Any row with a higher position commits later, and thus after the slot was created.
---
--- Each call of outbox_mark_published stores in outbox_marks a list of rows that a later call is to mark. This function
--- clears that list.
---
--- If the publication has been dropped since the caller's check, this function records no baseline, and deletes the earlier
--- baseline.
-CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  -- The publication can be dropped after the caller's check. No earlier baseline may then remain.
-  WITH publishing AS (SELECT outbox_home.outbox_publication_entry(outbox, publication, shards) AS entry),
-  outdated AS (DELETE FROM outbox_home.outbox_marks USING publishing WHERE outbox_table = outbox AND entry IS NULL)
-  INSERT INTO outbox_home.outbox_marks (outbox_table, system_identifier, slot_name, shards, publication_entry, baseline)
-  SELECT outbox, server.system_identifier, slot, shards, entry, outbox_home.outbox_highest_position(outbox)
-  FROM pg_control_system() AS server, publishing WHERE entry IS NOT NULL
-  ON CONFLICT (outbox_table) DO UPDATE SET
-    system_identifier = excluded.system_identifier, slot_name = excluded.slot_name, shards = excluded.shards,
-    publication_entry = excluded.publication_entry, baseline = excluded.baseline,
-    noted_positions = NULL, noted_lsn = NULL
+  SELECT 0
 $function$;
 
-COMMENT ON FUNCTION outbox_start_marks(regclass, name, name, integer) IS
-  'Part of outbox_mark_published and outbox_resend.';
+COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
+  'Returns 0. The relay marks a retained row when Kafka has acknowledged its event, so you need not call it.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -10136,22 +7121,19 @@ COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
 -- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call this function. A role is
--- returned if it has been granted SELECT on all three of these objects: the table outbox, the table outbox_copies and the
--- sequence outbox_separator. PUBLIC and the owner are never returned.
+-- returned if it has been granted SELECT on all three of these objects: the table outbox, its sequence, and the table
+-- outbox_held. PUBLIC and the owner are never returned.
 --
--- There are two reasons why these grants are a sufficient test:
---
--- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
--- - outbox_copies holds copies of events for recovery, and so contains the payloads of every outbox. So if a role may read
---   outbox_copies, outbox_allow_dump can safely let that role read a new outbox too.
+-- None of our roles has all three grants. And outbox_held can contain the payloads of every outbox, so a role that may read
+-- it can safely be allowed to read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT grantee::regrole FROM pg_class, aclexplode(relacl)
   WHERE oid IN (
-      $name$outbox_home.outbox$name$::regclass, $name$outbox_home.outbox_copies$name$::regclass,
-      $name$outbox_home.outbox_separator$name$::regclass)
+      $name$outbox_home.outbox$name$::regclass, $name$outbox_home.outbox_held$name$::regclass,
+      pg_get_serial_sequence($name$outbox_home.outbox$name$, 'position')::regclass)
     AND privilege_type = 'SELECT' AND grantee NOT IN (0, relowner)
   GROUP BY grantee HAVING count(DISTINCT oid) = 3
 $function$;
@@ -10239,7 +7221,7 @@ AS $function$
   FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
   WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
     AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
-      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')
+      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit|names)(?:_bytes|_tombstone)?(?:_to)?$')
       ELSE routine.oid IN (SELECT shared.routine FROM shared) END
     AND routine.proname <> 'outbox_check_event' -- whoever changes a row calls it
     -- The owner of a partitioned adopted table needs its trigger function to create partitions.
@@ -10305,8 +7287,7 @@ AS $function$
     ('function', 'outbox_adoption_warn_order', 'outbox_adoptions'),
     ('table', 'outbox_adoptions', 'source_table, outbox_table, id, columns, constants, header_columns, backlog, slot_name, publication_name, state, source_schema, source_name, waiting, waiting_columns, order_by, send_updates, send_early, tracking, presumed_sent, has_gap, is_salted, trigger_version'),
     ('function', 'outbox_advance_bookmarks', 'text'),
-    ('function', 'outbox_advance_flag_bookmark', 'regclass, integer, integer'),
-    ('function', 'outbox_advance_held_bookmark', 'regclass, text, text[]'),
+    ('function', 'outbox_advance_held_bookmark', 'regclass'),
     ('function', 'outbox_advance_waiting_bookmark', 'regclass'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_allow_binary', 'regclass'),
@@ -10314,27 +7295,16 @@ AS $function$
     ('function', 'outbox_allow_topics', 'text[], regclass'),
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
-    ('function', 'outbox_await_headroom', 'jsonb, jsonb'),
-    ('function', 'outbox_await_slot', 'text'),
-    ('function', 'outbox_await_transactions', 'text'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('function', 'outbox_awaits_connector', 'text'),
-    ('function', 'outbox_baseline', 'regclass, name, name, integer'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, history_after, history_until, history_writers, history_lsn'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
-    ('function', 'outbox_begin_repair', 'text'),
-    ('function', 'outbox_begin_retirement', 'text, text'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
     ('function', 'outbox_cdc_baselines', 'text, text, boolean'),
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
-    ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
-    ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
-    ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
     ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
     ('function', 'outbox_cdc_failed_events', 'text'),
-    ('function', 'outbox_cdc_fallback', 'text, text, integer'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
     ('function', 'outbox_cdc_held_begin', 'text, uuid'),
@@ -10342,40 +7312,23 @@ AS $function$
     ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
-    ('function', 'outbox_cdc_keep_baselines', 'text, pg_lsn'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
-    ('function', 'outbox_cdc_messages_until', 'text, text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
     ('function', 'outbox_cdc_pending', 'text, regclass, bigint, bigint, bigint[], integer'),
-    ('function', 'outbox_cdc_precedes_retirement', 'text, pg_lsn, timestamp with time zone'),
-    ('function', 'outbox_cdc_probe', 'text, regclass'),
-    ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
-    ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_precedes_drop', 'text, pg_lsn, timestamp with time zone'),
+    ('function', 'outbox_cdc_register', 'text, text, boolean'),
     ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_row_states', 'text, regclass, bigint[], uuid[]'),
-    ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
     ('function', 'outbox_cdc_settle', 'text, text, bigint[], uuid[], bigint[]'),
-    ('function', 'outbox_cdc_settle_copies', 'text, integer'),
     ('function', 'outbox_cdc_slot_fault', 'text, text'),
     ('function', 'outbox_cdc_sort_held', 'text, uuid, regclass, bigint'),
-    ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),
-    ('function', 'outbox_cdc_spill_confirm', 'text, integer, pg_lsn, bigint, bigint, bigint'),
-    ('function', 'outbox_cdc_spill_reader', 'text, uuid, text, bigint'),
-    ('function', 'outbox_cdc_spill_state', 'text, boolean'),
-    ('function', 'outbox_cdc_spilled_delete', 'text, bigint, bigint'),
-    ('function', 'outbox_cdc_spilled_page', 'text, uuid, bigint, integer, bigint'),
-    ('function', 'outbox_cdc_spilled_place', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
     ('function', 'outbox_cdc_tidy', 'text, integer'),
     ('function', 'outbox_cdc_undecodable', 'text'),
-    ('function', 'outbox_cdc_watch', 'text'),
     ('function', 'outbox_cdc_writers', 'text, regclass'),
-    ('function', 'outbox_change_obstacle', 'integer, integer, regclass, name, name'),
-    ('function', 'outbox_change_shards', 'integer, integer, regclass, name, name'),
     ('function', 'outbox_check_adoptions', ''),
     ('function', 'outbox_check_arguments', 'text, integer, regclass'),
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
-    ('function', 'outbox_check_missed', 'regclass, boolean'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
     ('function', 'outbox_check_one_table', 'outbox_adoptions'),
     ('function', 'outbox_cleanup', 'interval, integer, regclass'),
@@ -10384,16 +7337,11 @@ AS $function$
     ('function', 'outbox_clear_quarantine', 'regclass'),
     ('function', 'outbox_cluster', ''),
     ('function', 'outbox_column_type', 'regclass, text'),
-    ('function', 'outbox_confirmed', 'name, integer'),
-    ('table', 'outbox_copies', 'lsn, written_at, outbox_table, shards, shard, tiebreaker, event_id, event'),
-    ('function', 'outbox_copies_since', 'regclass'),
-    ('table', 'outbox_copy_times', 'outbox_table, copy_after'),
-    ('table', 'outbox_copying', 'slot_name, system_identifier, read_from, healthy_age, relay_cluster, enabled_at, acknowledged_at, forced_at, spilled_at, copied_lsn'),
-    ('function', 'outbox_copying_starts', 'outbox_copying, interval'),
+    ('function', 'outbox_complete_publication', 'regclass'),
     ('function', 'outbox_correct', 'uuid, jsonb, regclass'),
     ('function', 'outbox_correct_pending', 'regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]'),
-    ('function', 'outbox_count_fallback', 'regclass, integer'),
     ('function', 'outbox_count_held', 'regclass, text[]'),
+    ('function', 'outbox_count_pending', 'regclass'),
     ('function', 'outbox_count_unsent', 'outbox_adoptions'),
     ('function', 'outbox_create', 'text, text, text, text, integer'),
     ('function', 'outbox_create_aliases', 'outbox_adoptions'),
@@ -10405,60 +7353,41 @@ AS $function$
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
     ('function', 'outbox_create_writer', 'outbox_registry, text, boolean, regtype, text, text, text'),
-    ('function', 'outbox_delete_repeats', 'regclass'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
     ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
     ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
-    ('function', 'outbox_discard_stale_marks', 'regclass'),
     ('table', 'outbox_discarded', 'outbox_table, id'),
     ('function', 'outbox_drain_queue', 'outbox_adoptions'),
-    ('function', 'outbox_drop_partition', 'regclass, regclass, name[]'),
+    ('function', 'outbox_drop_partition', 'regclass, regclass'),
     ('procedure', 'outbox_drop_partitions', 'regclass, interval, name[], integer'),
     ('function', 'outbox_dump_roles', ''),
     ('function', 'outbox_end_adoption', 'regclass, text'),
-    ('function', 'outbox_end_copying', 'text'),
-    ('function', 'outbox_end_repair', 'text, text'),
-    ('function', 'outbox_end_retirement', 'text, integer'),
     ('function', 'outbox_entry', 'regclass'),
-    ('function', 'outbox_estimate', 'regclass, regclass, text'),
     ('function', 'outbox_event_id', 'uuid, text'),
-    ('function', 'outbox_event_of_message', 'regclass, bytea, timestamp with time zone'),
-    ('function', 'outbox_event_of_row', 'regclass, jsonb'),
     ('function', 'outbox_expired_partitions', 'regclass, interval, name[]'),
     ('function', 'outbox_explicit_topics', 'regclass'),
-    ('table', 'outbox_fallback', 'outbox_table, lsn, position, id, shard_hash, system_identifier, retained'),
     ('function', 'outbox_fill', 'text, jsonb'),
     ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
     ('function', 'outbox_find_problem', 'regclass'),
-    ('function', 'outbox_first_flag', 'regclass, integer, integer'),
-    ('function', 'outbox_first_held', 'regclass, text'),
-    ('function', 'outbox_first_spilled', 'text'),
+    ('function', 'outbox_first_held', 'regclass'),
     ('function', 'outbox_first_waiting', 'regclass'),
-    ('function', 'outbox_flag_basis', 'regclass, integer, integer'),
-    ('function', 'outbox_flag_fallback', 'regclass, bigint[], uuid[], text[], boolean'),
-    ('function', 'outbox_forget_future_times', 'text'),
-    ('function', 'outbox_forget_slots', 'text[]'),
     ('function', 'outbox_function_name', 'regclass, text'),
-    ('table', 'outbox_gap_starts', 'outbox_table, since, until, noted_at'),
     ('function', 'outbox_generate_functions', 'outbox_registry'),
+    ('function', 'outbox_generate_names', 'outbox_registry'),
     ('function', 'outbox_generate_writers', 'outbox_registry'),
+    ('function', 'outbox_give_up_slots', 'regclass'),
     ('function', 'outbox_grants', 'regclass'),
-    ('function', 'outbox_has_copies', 'text'),
-    ('function', 'outbox_has_future_times', 'outbox_copying'),
-    ('function', 'outbox_has_lost_copies', 'text'),
-    ('function', 'outbox_healed_by', 'text, text'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change, stored_lsn, row_position'),
-    ('function', 'outbox_held_basis', 'boolean'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, stored_lsn, row_position'),
+    ('function', 'outbox_held_basis', ''),
     ('function', 'outbox_held_condition', 'regclass'),
-    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, fallback_of'),
+    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, table_of'),
     ('function', 'outbox_held_problem', 'regclass'),
-    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
+    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
     ('function', 'outbox_installed_objects', ''),
     ('function', 'outbox_installed_version', ''),
-    ('function', 'outbox_is_copying_due', 'outbox_copying, interval'),
     ('function', 'outbox_is_forwarded', 'regclass'),
     ('function', 'outbox_is_outbox', 'regclass'),
     ('function', 'outbox_is_owned', 'regclass'),
@@ -10467,47 +7396,29 @@ AS $function$
     ('function', 'outbox_is_replaying', 'regclass, bigint'),
     ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
     ('function', 'outbox_keep_pages', 'regclass'),
-    ('function', 'outbox_lacking_position', 'regclass'),
     ('function', 'outbox_last_position', 'regclass'),
-    ('function', 'outbox_last_restored_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
     ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
-    ('function', 'outbox_mark_rows', 'integer, regclass, name, name, integer'),
     ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
-    ('table', 'outbox_marks', 'outbox_table, system_identifier, slot_name, shards, publication_entry, baseline, noted_positions, noted_lsn'),
-    ('function', 'outbox_marks_await_read', 'regclass'),
     ('function', 'outbox_merge_constraints', ''),
     ('function', 'outbox_merge_headers', 'text, jsonb'),
-    ('function', 'outbox_missed_rows', 'regclass'),
     ('function', 'outbox_need_owned', 'regclass'),
     ('function', 'outbox_need_parked_table', 'text, regclass'),
-    ('function', 'outbox_needs_bookmarks', 'regclass'),
-    ('function', 'outbox_needs_copies', 'text[], interval'),
-    ('function', 'outbox_next_copies', 'regclass, integer, integer, pg_lsn, pg_lsn, integer'),
-    ('function', 'outbox_next_flags', 'regclass, integer, integer, integer'),
-    ('function', 'outbox_note_acknowledged', 'text, interval, timestamp with time zone'),
     ('function', 'outbox_note_gap', 'text, text'),
-    ('function', 'outbox_note_new_rule', 'text'),
-    ('function', 'outbox_note_partition_ends', 'regclass'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
-    ('function', 'outbox_note_slot_gone', 'name, integer'),
-    ('function', 'outbox_note_slot_skip', 'text'),
+    ('function', 'outbox_note_spill_check', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
-    ('function', 'outbox_note_undecodable', 'text'),
     ('function', 'outbox_note_unmarked', ''),
     ('function', 'outbox_notify', 'boolean, regclass'),
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
-    ('function', 'outbox_open_transactions', ''),
     ('function', 'outbox_open_writers', 'regclass'),
     ('function', 'outbox_parked_table', 'regclass'),
-    ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
-    ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
+    ('function', 'outbox_partition_kept_because', 'regclass, regclass'),
     ('function', 'outbox_partition_open_because', 'regclass, timestamp with time zone'),
-    ('function', 'outbox_partition_undelivered', 'regclass, regclass, name[]'),
     ('function', 'outbox_partitions', 'regclass'),
     ('function', 'outbox_pause_writers', 'regclass, interval, timestamp with time zone, text'),
     ('function', 'outbox_pending_events', 'regclass'),
@@ -10516,11 +7427,7 @@ AS $function$
     ('function', 'outbox_polled_until', 'regclass'),
     ('function', 'outbox_polling_register', 'regclass, boolean'),
     ('function', 'outbox_properties', 'text'),
-    ('function', 'outbox_prove_slot', 'text, text, boolean'),
-    ('function', 'outbox_prune_flags', 'regclass'),
-    ('function', 'outbox_prune_polled_flags', 'regclass'),
-    ('function', 'outbox_publication_entry', 'regclass, name, integer'),
-    ('function', 'outbox_publish_position', 'regclass'),
+    ('function', 'outbox_publication_entry', 'regclass, text'),
     ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
     ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
     ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
@@ -10531,16 +7438,10 @@ AS $function$
     ('function', 'outbox_read_status', ''),
     ('function', 'outbox_read_string', 'bytea'),
     ('function', 'outbox_read_until', 'text'),
-    ('table', 'outbox_reads', 'slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn'),
-    ('function', 'outbox_record_gap', 'text, text, boolean'),
-    ('function', 'outbox_recovery_deadline', ''),
-    ('function', 'outbox_recovery_slots', 'regclass'),
-    ('function', 'outbox_refuse', 'text, text, text'),
     ('function', 'outbox_refuse_adoption', 'regclass, text, text'),
-    ('function', 'outbox_refuse_null', 'text, text, text'),
     ('function', 'outbox_refuse_trigger', 'text, bigint, bigint'),
     ('function', 'outbox_regenerate', 'regclass'),
-    ('table', 'outbox_registry', 'outbox_table, slot_name, publication_name, shards, relay, relay_since, messages_until, publication_entry, retired_after, possible_gap, possible_gap_at, adopted_publication, publish_errors, publish_error, publish_error_at, quarantined_events, binary_payloads, text_only_relays'),
+    ('table', 'outbox_registry', 'outbox_table, slot_name, publication_name, shards, relay, relay_since, possible_gap, possible_gap_at, adopted_publication, publish_errors, publish_error, publish_error_at, quarantined_events, binary_payloads, text_only_relays'),
     ('function', 'outbox_relax_constraints', 'regclass'),
     ('function', 'outbox_relay_obstacle', 'regclass, name, name, integer'),
     ('function', 'outbox_relay_problem', 'regclass'),
@@ -10550,91 +7451,61 @@ AS $function$
     ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
-    ('function', 'outbox_replay_check', 'regclass'),
     ('function', 'outbox_replay_check_payloads', 'regclass, uuid[]'),
     ('function', 'outbox_replay_events', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass'),
     ('function', 'outbox_replay_fits', 'text, text, jsonb'),
-    ('function', 'outbox_replay_obstacle', 'regclass'),
     ('table', 'outbox_replay_queue', 'outbox_table, position, id, created_at'),
     ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text'),
     ('function', 'outbox_replay_step', 'integer, regclass'),
-    ('function', 'outbox_replay_through_slot', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_unmarked', ''),
     ('table', 'outbox_replays', 'id, outbox_table, label, for_consumer, events, sent, state, started_by, started_at, ended_at, rate'),
     ('function', 'outbox_report_adoption', 'outbox_adoptions'),
     ('function', 'outbox_report_grants', 'regclass'),
-    ('function', 'outbox_require_sequence_ahead', 'regclass'),
-    ('function', 'outbox_resend', 'boolean, integer, regclass, name, name, integer'),
-    ('function', 'outbox_resend_rows', 'boolean, integer, regclass, name, name, integer'),
     ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
-    ('function', 'outbox_restore_basis', 'text, pg_lsn'),
-    ('function', 'outbox_restore_batch', 'outbox_registry, tid[], pg_lsn'),
-    ('function', 'outbox_restore_copies', 'text, integer'),
-    ('function', 'outbox_restore_events', 'text, text, pg_lsn, name'),
-    ('function', 'outbox_restore_shard', 'text, regclass, integer, integer, pg_lsn, integer, pg_lsn'),
-    ('function', 'outbox_resume_repaired', 'regclass, uuid[], boolean'),
-    ('table', 'outbox_retirements', 'slot_name, wal_end, retired_at'),
+    ('function', 'outbox_resume_repaired', 'regclass'),
     ('function', 'outbox_retry_unsettled', 'regclass, integer'),
     ('function', 'outbox_role', 'text'),
     ('function', 'outbox_rules', 'regclass'),
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
-    ('function', 'outbox_secured_until', 'text'),
     ('function', 'outbox_served_by', 'text'),
     ('function', 'outbox_served_filter', 'text, regclass'),
     ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
-    ('function', 'outbox_set_copy_after', 'text, regclass'),
-    ('function', 'outbox_set_relay', 'text, boolean, regclass'),
+    ('function', 'outbox_set_relay', 'text, regclass'),
     ('function', 'outbox_settle_held', 'text, regclass, bigint[], uuid[]'),
-    ('function', 'outbox_settle_history', 'text, regclass, integer'),
     ('function', 'outbox_settle_rows', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_shard_filter', 'integer, integer'),
     ('function', 'outbox_shard_name', 'text, integer, integer'),
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
-    ('function', 'outbox_slot_behind_because', 'name, pg_lsn'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('function', 'outbox_slot_gone', 'name, integer'),
-    ('function', 'outbox_slot_made', 'name, name, boolean, integer'),
-    ('function', 'outbox_slot_skip', 'text'),
-    ('function', 'outbox_slot_state', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, decodable_with, undecodable_at, in_repair, relay_publication, relay_cluster, relay_lsn'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at'),
     ('function', 'outbox_spill_obstacle', 'text'),
-    ('table', 'outbox_spills', 'slot_name, relay_session, is_served, obstacle, checked_at, last_place, last_lsn, last_transaction, last_micros, offset_micros, system_identifier, inherited_place'),
-    ('function', 'outbox_start_marks', 'regclass, name, name, integer'),
-    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, fallback_rows_estimated, parked_events_estimated, unfinished_check'),
+    ('function', 'outbox_start_baselines', 'regclass'),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
+    ('function', 'outbox_table_bytes', 'regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
     ('function', 'outbox_template_backlog', 'outbox_adoptions'),
     ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
-    ('function', 'outbox_template_copy', 'regclass, text'),
-    ('function', 'outbox_template_copy_at', 'regclass, text, text'),
-    ('function', 'outbox_template_copy_decision', 'regclass, jsonb'),
-    ('function', 'outbox_template_copy_setting', 'regclass'),
-    ('function', 'outbox_template_emit_refusal', 'regclass'),
     ('function', 'outbox_template_fingerprint', 'outbox_adoptions'),
     ('function', 'outbox_template_forwarder', 'outbox_adoptions'),
     ('function', 'outbox_template_mapping', 'outbox_adoptions, text'),
     ('function', 'outbox_template_marker', 'outbox_adoptions'),
-    ('function', 'outbox_template_message', 'regclass, jsonb, boolean'),
     ('function', 'outbox_template_order', 'outbox_adoptions'),
     ('function', 'outbox_template_parts', 'regclass, boolean'),
-    ('function', 'outbox_template_refusal', 'regclass, regproc, text'),
-    ('function', 'outbox_template_retained', 'outbox_registry, jsonb'),
+    ('function', 'outbox_template_retained', 'jsonb'),
     ('function', 'outbox_template_row_form', 'outbox_registry, jsonb, text'),
-    ('function', 'outbox_template_slot_check', 'regclass, jsonb'),
     ('function', 'outbox_template_transient', 'regclass, jsonb'),
     ('function', 'outbox_template_unsent', 'outbox_adoptions'),
     ('function', 'outbox_template_waiting', 'outbox_adoptions'),
     ('function', 'outbox_topic_condition', 'regclass'),
-    ('function', 'outbox_track_copies', 'text'),
     ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
     ('function', 'outbox_try_settling', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('table', 'outbox_unsettled', 'outbox_table, position, id, transaction_id, reason, acknowledged_at, retries'),
     ('function', 'outbox_uuidv7', ''),
-    ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
     ('function', 'outbox_waiting_basis', 'regclass'),
     ('function', 'outbox_waiting_condition', 'regclass'),
     ('function', 'outbox_wal_end', '')
@@ -10665,7 +7536,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 35 -- of Outbox Connect
+  SELECT 37 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -10970,8 +7841,7 @@ EXECUTE pg_catalog.replace($source$
 -- calls this procedure. The procedure raises a warning for each expired partition that it keeps.
 --
 -- - keep is the retention period. A partition expires that long after its upper bound.
--- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
---   has a polling relay.
+-- - slots is ignored, because the relay marks each row that Kafka has. Scheduled jobs still pass it.
 -- - attempts limits how often the procedure tries to drop a partition while other transactions are using the outbox. The
 --   limit is a total for all partitions, but each partition gets at least one attempt. The procedure commits before it
 --   sleeps between attempts, so it holds no lock while it sleeps.
@@ -10992,15 +7862,12 @@ BEGIN
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = pg_catalog.format('Partitions of %s: expected 1 or more attempts, found %s.', outbox, coalesce(attempts::text, 'NULL'));
   END IF;
-  COMMIT;
-  SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-  PERFORM outbox_home.outbox_note_partition_ends(outbox);
 
   FOR nr IN 1 .. pg_catalog.cardinality(expired) LOOP
     LOOP
       COMMIT;
       SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr], slots);
+      attempt := outbox_home.outbox_drop_partition(outbox, expired[nr]);
       COMMIT;
       attempts_left := attempts_left - 1;
       EXIT WHEN attempt.kept_because IS NULL OR NOT attempt.try_again OR attempts_left < 1;
@@ -11016,47 +7883,10 @@ END
 $procedure$;
 
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
-  'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
+  'Drops the partitions that ended at least `keep` ago and hold only published rows. `slots` is ignored. A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
--- Records the current end of the WAL in outbox_partition_ends for each partition that is complete and has no entry there
--- yet. A partition is complete if its period has ended and no open transaction can add a row to it. A slot that has
--- confirmed the recorded LSN has therefore confirmed all rows of the partition. outbox_drop_partitions calls this function
--- before it drops anything.
---
--- The function first deletes the outdated entries. An entry is outdated if its table is not a partition any more, or if the
--- partition's upper bound has changed. It is also outdated if it was recorded under another system identifier or timeline
--- (the column cluster), as after a restore or a failover.
-CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  ended record;
-BEGIN
-  DELETE FROM outbox_home.outbox_partition_ends AS note
-  WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = note.partition AND relispartition)
-     OR EXISTS (
-       SELECT FROM outbox_home.outbox_partitions(outbox) AS found
-       WHERE found.partition = note.partition AND (found.ends, outbox_home.outbox_cluster()) IS DISTINCT FROM (note.ends, note.cluster));
-
-  FOR ended IN
-    SELECT found.partition, found.ends FROM outbox_home.outbox_partitions(outbox) AS found
-    WHERE found.ends <= now()
-      AND NOT EXISTS (SELECT FROM outbox_home.outbox_partition_ends AS note WHERE note.partition = found.partition)
-  LOOP
-    IF outbox_home.outbox_partition_open_because(ended.partition, ended.ends) IS NULL THEN
-      INSERT INTO outbox_home.outbox_partition_ends (partition, ends, cluster, lsn)
-      VALUES (ended.partition, ended.ends, outbox_home.outbox_cluster(), outbox_home.outbox_wal_end())
-      ON CONFLICT DO NOTHING;
-    END IF;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
-
--- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it, and passes the
--- slots that must have confirmed the partition's rows. The result kept_because says why the partition was kept, and is NULL
+-- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it.
+-- The result kept_because says why the partition was kept, and is NULL
 -- if it was dropped. The result try_again says whether another attempt could succeed soon.
 --
 -- Dropping a partition needs an exclusive lock on the outbox, and all writers queue behind a request for that lock. The
@@ -11071,7 +7901,7 @@ COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop
 -- 4. Once it has both locks, nobody can write to the partition any more. It repeats the check of step 1, and drops the
 --    partition if there is no reason to keep it.
 CREATE FUNCTION outbox_drop_partition(
-  outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
+  outbox regclass, candidate regclass, OUT kept_because text, OUT try_again boolean
 )
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11090,7 +7920,7 @@ BEGIN
     kept_because := 'another outbox_drop_partitions is running';
     RETURN;
   END IF;
-  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots);
+  kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate);
   IF kept_because IS NOT NULL THEN
     try_again := false;
     RETURN;
@@ -11120,10 +7950,9 @@ BEGIN
       RETURN;
     END IF;
     EXECUTE format('LOCK TABLE %s IN ACCESS EXCLUSIVE MODE', candidate);
-    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate, slots); -- nobody writes any more
+    kept_because := outbox_home.outbox_partition_kept_because(outbox, candidate); -- nobody writes any more
     IF kept_because IS NULL THEN
       EXECUTE format('DROP TABLE %s', candidate);
-      DELETE FROM outbox_home.outbox_partition_ends WHERE partition = candidate;
     END IF;
     try_again := false;
   EXCEPTION
@@ -11136,7 +7965,7 @@ BEGIN
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
+COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass) IS 'Part of outbox_drop_partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -11144,9 +7973,8 @@ EXECUTE pg_catalog.replace($source$
 -- "ends", lies at least the retention period "keep" in the past. The procedure outbox_drop_partitions calls this function
 -- to find the partitions to drop. Operators can call it to see what that procedure would do.
 --
--- "slots" names the slots that must have confirmed all rows of a partition before the partition may be dropped. It is an
--- empty array for a polled outbox. The result column kept_because says why a partition must not be dropped yet, and is NULL
--- if the partition may be dropped.
+-- "slots" is ignored. The result column kept_because says why a partition must not be dropped yet, and is NULL if the
+-- partition may be dropped.
 CREATE FUNCTION outbox_expired_partitions(
   outbox regclass, keep interval, slots name[],
   OUT partition regclass, OUT ends timestamptz, OUT kept_because text
@@ -11162,15 +7990,8 @@ BEGIN
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = format('Partitions of %s: expected a retention period of 0 or more, found %s.', outbox, coalesce(keep::text, 'NULL'));
   END IF;
-  IF slots IS NULL OR array_position(slots, NULL) IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'invalid_parameter_value',
-      MESSAGE = format('Partitions of %s: expected the names of all slots that must have confirmed them, found NULL.', outbox),
-      HINT = 'Give ''{outbox}'', or ''{}'' if no relay reads this outbox through a slot.';
-  END IF;
-
   RETURN QUERY
-  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition, slots)
+  SELECT partition, ends, outbox_home.outbox_partition_kept_because(outbox, partition)
   FROM outbox_home.outbox_partitions(outbox)
   WHERE ends + keep <= now();
 END
@@ -11182,92 +8003,40 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns all reasons why the partition "candidate" of an outbox must not be dropped yet, as one text, or NULL if there is
--- no reason. A partition is kept while its events are not known to be delivered. It is also kept while its rows wait for a
--- replay, which is an operator's request to send stored events again. "slots" names the slots that must have confirmed all
--- rows of the partition. outbox_drop_partitions and outbox_expired_partitions use this function.
-CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT nullif(concat_ws('; ', outbox_home.outbox_partition_undelivered(outbox, candidate, slots), (
-    SELECT 'it holds rows that wait for a replay' FROM outbox_home.outbox_partitions(outbox)
-    WHERE partition = candidate AND outbox_home.outbox_is_replaying_day(outbox, starts, ends))), '')
-$function$;
-
-COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
-
--- Returns all reasons why the events of the partition "candidate" are not known to be delivered, or NULL if there is no
--- reason. outbox_partition_kept_because calls it. The events count as delivered if three conditions hold:
---
--- 1. The table outbox_partition_ends has the partition's end LSN. That LSN is recorded once no transaction can add a row to
---    the partition.
--- 2. Every row of the partition is marked as published.
--- 3. Every slot in "slots" has confirmed the end LSN.
+-- no reason. A partition is kept while a transaction can still add a row to it, while it has a pending row, and while its
+-- rows wait for a replay. outbox_drop_partitions and outbox_expired_partitions use this function.
 --
 -- Another session may drop the partition while this function runs. The regclass of a dropped table is printed as a number,
--- which would cause a syntax error in the query for unpublished rows. The function therefore looks up the partition's name
+-- which would cause a syntax error in the query for pending rows. The function therefore looks up the partition's name
 -- first, and builds that query from the name.
-CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
+CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  upper_bound timestamptz;
-  partition_name text;
-  end_lsn pg_lsn;
-  unpublished bigint;
-  reasons text[];
+  day record;
+  open_because text;
+  pending bigint;
 BEGIN
-  -- Its name, because the regclass of a table that is dropped meanwhile turns into a number.
-  SELECT ends, format('%s.%I', relnamespace::regnamespace, relname) INTO upper_bound, partition_name
+  SELECT starts, ends, format('%s.%I', relnamespace::regnamespace, relname) AS name INTO day
   FROM outbox_home.outbox_partitions(outbox) JOIN pg_class ON oid = partition
   WHERE partition = candidate;
   IF NOT FOUND THEN
     RETURN format('it is no longer a partition of %s', outbox);
   END IF;
 
-  SELECT lsn INTO end_lsn FROM outbox_home.outbox_partition_ends
-  WHERE partition = candidate AND ends = upper_bound AND cluster = outbox_home.outbox_cluster();
-  IF NOT FOUND THEN
-    reasons := ARRAY[coalesce(outbox_home.outbox_partition_open_because(candidate, upper_bound), 'its end LSN is not recorded yet')];
-  END IF;
-
-  BEGIN
-    EXECUTE format('SELECT min(position) FROM %s WHERE published_at IS NULL', partition_name) INTO unpublished;
-  EXCEPTION
-    WHEN undefined_table THEN
-      RETURN format('it is no longer a partition of %s', outbox);
-  END;
-  IF unpublished IS NOT NULL THEN
-    reasons := reasons || format('it holds rows that are not known to be published, the first at position %s', unpublished);
-  END IF;
-
-  reasons := reasons || ARRAY(SELECT outbox_home.outbox_slot_behind_because(slot, end_lsn) FROM unnest(slots) AS slot);
-  RETURN nullif(array_to_string(reasons, '; '), '');
+  open_because := outbox_home.outbox_partition_open_because(candidate, day.ends);
+  EXECUTE format('SELECT min(position) FROM %s WHERE published_at IS NULL', day.name) INTO pending;
+  RETURN nullif(concat_ws('; ',
+    open_because,
+    'it holds rows that are not known to be published, the first at position ' || pending,
+    CASE WHEN outbox_home.outbox_is_replaying_day(outbox, day.starts, day.ends) THEN 'it holds rows that wait for a replay' END), '');
+EXCEPTION WHEN undefined_table THEN
+  RETURN format('it is no longer a partition of %s', outbox);
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
-
--- Returns why a slot has not confirmed everything before an LSN, or NULL if the slot has confirmed that LSN.
--- outbox_partition_undelivered calls it with the end LSN of a partition. If "lsn" is NULL, the function checks only that
--- the slot exists and is usable.
-CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT CASE
-    WHEN found.slot_name IS NULL THEN format('slot %I does not exist', slot)
-    WHEN found.database IS DISTINCT FROM current_database() OR found.confirmed_flush_lsn IS NULL
-    THEN format('slot %I is not a logical slot of this database, or is not ready', slot)
-    WHEN found.wal_status = 'lost' THEN format('slot %I is lost', slot)
-    WHEN found.confirmed_flush_lsn < lsn
-    THEN format('slot %I has confirmed %s, but must reach %s', slot, found.confirmed_flush_lsn, lsn)
-  END
-  FROM (VALUES (slot)) AS named (slot_name) LEFT JOIN pg_replication_slots AS found USING (slot_name)
-$function$;
-
-COMMENT ON FUNCTION outbox_slot_behind_because(name, pg_lsn) IS 'Part of outbox_drop_partitions.';
+COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass) IS 'Part of outbox_drop_partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -11358,34 +8127,36 @@ COMMENT ON FUNCTION outbox_partitions(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the baseline of each outbox that outbox_healed_by lists, and stores a new one where the stored one no longer
--- applies. The comment of the table outbox_baselines explains the values. A caller that does not stream the slot, or that
--- has found a row which the slot has missed, passes false for trusts_slot. All baselines then become NULL.
+-- Returns the baseline of each outbox that a slot serves, and stores a new one where the stored one no longer applies. The
+-- comment of the table outbox_baselines explains the values. A caller that does not stream the slot, or that has found a
+-- row which the slot has missed, passes false for trusts_slot. All baselines then become NULL.
 --
--- If the slot serves an outbox that may not be healed, the result is one row of NULLs. The relay then heals none of the
--- slot's outboxes, also in other installations.
+-- The result is one row of NULLs if the connector's publication is not the registered one, or if an adoption has yet to
+-- read the slot. The relay then reads no table and repairs no slot, also in other installations.
 --
 -- The function takes an advisory lock that lasts until the caller disconnects, so that only one relay reads the tables.
 CREATE FUNCTION outbox_cdc_baselines(slot text, publication text, trusts_slot boolean)
-RETURNS TABLE (schema_name text, table_name text, last_from_table bigint, last_of_history bigint)
+RETURNS TABLE (schema_name text, table_name text, last_from_table bigint)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   served record;
 BEGIN
-  FOR served IN SELECT * FROM outbox_home.outbox_healed_by(slot, publication) LOOP
+  IF EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS own WHERE own.publication <> outbox_cdc_baselines.publication)
+     OR NOT trusts_slot AND outbox_home.outbox_takeover_problem(slot, publication) IS NOT NULL THEN
+    RETURN NEXT;
+    RETURN;
+  END IF;
+  FOR served IN SELECT * FROM outbox_home.outbox_served_by(slot) LOOP
     IF NOT pg_try_advisory_lock(hashtextextended('org.outboxconnect.cdc.' || slot, 0)) THEN
       RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another task reads the outboxes of slot "%s".', slot);
     END IF;
     PERFORM outbox_home.outbox_renew_baseline(slot, publication, served.outbox, served.row_filter, trusts_slot);
     RETURN QUERY
-    SELECT served.schema_name::text, served.table_name::text, baseline, history_until FROM outbox_home.outbox_baselines
+    SELECT served.schema_name::text, served.table_name::text, baseline FROM outbox_home.outbox_baselines
     WHERE slot_name = slot AND outbox_table = served.outbox;
   END LOOP;
-  IF NOT FOUND THEN
-    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay = 'cdc' LIMIT 1;
-  END IF;
 END
 $function$;
 
@@ -11398,23 +8169,20 @@ COMMENT ON FUNCTION outbox_cdc_baselines(text, text, boolean) IS
 -- that both work, and only then reads the highest position. Every later row is therefore written while the slot carries it.
 -- If the slot or the publication changes in between, the stored values are outdated, and the next call replaces them.
 --
--- The first baseline of an outbox is that of outbox_marks, if it is valid. The slot has seen the rows above it, so they are
--- not sent from the table. Those that the slot does not deliver any more are the outbox's history.
+-- A baseline is replaced because the slot may have missed changes. That loses an event only if its row did not stay, so
+-- the function records a possible gap if a role can delete the rows that it inserts.
 CREATE FUNCTION outbox_renew_baseline(slot text, publication text, outbox regclass, filter text, trusts_slot boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   this_system CONSTANT bigint := (pg_control_system()).system_identifier;
-  published_by CONSTANT text := outbox_home.outbox_publication_entry(outbox, publication::name, 1);
+  published_by CONSTANT text := outbox_home.outbox_publication_entry(outbox, publication);
   confirmed CONSTANT pg_lsn := (
     SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database());
-  is_usable CONSTANT boolean := trusts_slot AND confirmed IS NOT NULL
-    AND coalesce(outbox_home.outbox_slot_check(outbox, slot, publication, filter) IN ('slot_unproven', 'probe_lost'), true);
+  is_usable CONSTANT boolean :=
+    trusts_slot AND confirmed IS NOT NULL AND outbox_home.outbox_slot_check(outbox, slot, publication, filter) IS NULL;
   stored outbox_home.outbox_baselines;
-  highest bigint;
-  of_marks bigint;
 BEGIN
   SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
   IF FOUND AND (CASE WHEN is_usable
@@ -11424,43 +8192,19 @@ BEGIN
   THEN
     RETURN;
   END IF;
-  IF is_usable THEN
-    highest := outbox_home.outbox_highest_position(outbox);
-    IF stored.slot_name IS NULL AND outbox_home.outbox_slot_skip(slot) IS NULL AND NOT outbox_home.outbox_discard_stale_marks(outbox) THEN
-      of_marks := outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
-    END IF;
+  IF stored.baseline IS NOT NULL THEN
+    UPDATE outbox_home.outbox_registry
+    SET possible_gap_at = clock_timestamp(), possible_gap = format(
+      'slot "%s" may have missed changes, which loses the events that were written with INSERT and DELETE, as these roles can: %s', slot, writers)
+    FROM outbox_home.outbox_direct_writers(outbox) AS writers WHERE outbox_table = outbox AND writers IS NOT NULL;
   END IF;
   DELETE FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_baselines (
-    slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, history_after, history_until, history_writers)
-  VALUES (
-    slot, outbox, least(highest, of_marks), this_system, published_by, confirmed, of_marks, CASE WHEN of_marks < highest THEN highest END,
-    ARRAY(SELECT writer FROM outbox_home.outbox_open_writers(outbox) WHERE of_marks < highest));
+  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn)
+  VALUES (slot, outbox, CASE WHEN is_usable THEN outbox_home.outbox_highest_position(outbox) END, this_system, published_by, confirmed);
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) IS 'Private: part of outbox_cdc_baselines.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records that the relay is about to confirm an LSN to its slot, so that the baselines stay valid. A baseline that the slot
--- has already passed is left as it is, because another program has moved the slot.
---
--- The commit is flushed, and so are all earlier commits. The relay therefore also calls this function with NULL, before it
--- sends rows that it has read from a table. A writer may have committed those rows asynchronously.
-CREATE FUNCTION outbox_cdc_keep_baselines(slot text, lsn pg_lsn) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  UPDATE outbox_home.outbox_baselines
-  SET confirmed_lsn = CASE
-    WHEN confirmed_lsn >= (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot) THEN greatest(confirmed_lsn, lsn)
-    ELSE confirmed_lsn END
-  WHERE slot_name = slot
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_keep_baselines(text, pg_lsn) IS
-  'Private: OutboxCdcSource calls it before it confirms an LSN, and before it sends rows from a table.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -11564,7 +8308,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_settle(text, text, bigint[], uuid[], bigint[]) IS
-  'Private: marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
+  'Private: deletes or marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -11579,35 +8323,26 @@ AS $function$
   FROM CAST($name$outbox_home.outbox_heartbeat$name$ AS regclass) AS heartbeat,
        outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text) AS fault
   WHERE fault IN ('slot_missing', 'slot_invalidated', 'slot_undecodable') AND outbox_home.outbox_is_published(heartbeat, publication)
-    AND EXISTS (SELECT FROM outbox_home.outbox_healed_by(slot, publication) WHERE outbox_home.outbox_is_published(outbox, publication))
+    AND EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS served
+                WHERE outbox_home.outbox_is_published(served.outbox, outbox_cdc_slot_fault.publication))
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_slot_fault(text, text) IS 'Private: why OutboxCdcSource may create its slot again, or NULL.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Settles up to max_rows rows of each outbox that were delivered earlier, and returns whether another call should follow at
--- once. These are the rows in outbox_unsettled, and the history that outbox_baselines describes.
+-- Tries again to settle up to max_rows rows of each outbox that are listed in outbox_unsettled, and returns whether another
+-- call should follow at once.
 CREATE FUNCTION outbox_cdc_tidy(slot text, max_rows integer) RETURNS boolean
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  outbox regclass;
-  has_more boolean := false;
-BEGIN
-  FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
-    IF EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox) THEN
-      has_more := outbox_home.outbox_retry_unsettled(outbox, max_rows) OR has_more;
-    END IF;
-    has_more := outbox_home.outbox_settle_history(slot, outbox, max_rows) OR has_more;
-  END LOOP;
-  RETURN has_more;
-END
+  SELECT coalesce(bool_or(outbox_home.outbox_retry_unsettled(served.outbox, max_rows)), false)
+  FROM outbox_home.outbox_served_by(slot) AS served
+  WHERE EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = served.outbox)
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_tidy(text, integer) IS
-  'Private: retries the rows that could not be settled, and marks the rows that were delivered before the first baseline.';
+COMMENT ON FUNCTION outbox_cdc_tidy(text, integer) IS 'Private: retries the rows that could not be settled.';
 
 -- Tries again to settle the rows in outbox_unsettled that have had the fewest retries, and returns whether it has settled
 -- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone. A transaction
@@ -11642,47 +8377,6 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_retry_unsettled(regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
-
--- Takes the next step in marking the rows that the slot delivered before the relay began to settle rows, and returns
--- whether more of them can be marked at once. The comment of the table outbox_baselines describes the steps.
-CREATE FUNCTION outbox_settle_history(slot text, outbox regclass, max_rows integer) RETURNS boolean
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-DECLARE
-  state outbox_home.outbox_baselines;
-  positions bigint[];
-  ids uuid[];
-  reached bigint;
-BEGIN
-  SELECT * INTO state FROM outbox_home.outbox_baselines
-  WHERE slot_name = slot AND outbox_table = outbox AND history_until IS NOT NULL FOR UPDATE;
-  IF NOT FOUND THEN
-    RETURN false;
-  ELSIF state.history_lsn IS NULL THEN
-    IF NOT EXISTS (SELECT FROM outbox_home.outbox_open_writers(outbox) WHERE is_prepared OR writer = ANY (state.history_writers)) THEN
-      UPDATE outbox_home.outbox_baselines SET history_lsn = pg_current_wal_insert_lsn() WHERE slot_name = slot AND outbox_table = outbox;
-    END IF;
-    RETURN false;
-  ELSIF state.confirmed_lsn < state.history_lsn
-        OR state.publication_entry IS DISTINCT FROM (
-          SELECT outbox_home.outbox_publication_entry(served.outbox, served.publication::name, 1)
-          FROM outbox_home.outbox_served_by(slot) AS served WHERE served.outbox = outbox_settle_history.outbox)
-  THEN
-    RETURN false;
-  END IF;
-  SELECT page.positions, page.ids, page.scanned_until INTO positions, ids, reached
-  FROM outbox_home.outbox_cdc_pending(slot, outbox, state.history_after, state.history_until, '{}'::bigint[], max_rows) AS page;
-  PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids);
-  UPDATE outbox_home.outbox_baselines SET history_after = reached, history_until = nullif(history_until, reached)
-  WHERE slot_name = slot AND outbox_table = outbox;
-  RETURN reached < state.history_until;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_settle_history(text, regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -11726,55 +8420,76 @@ COMMENT ON FUNCTION outbox_open_writers(regclass) IS 'Private: the open transact
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the outboxes for which the connector of a slot reads pending rows from the table, and repairs the slot.
+-- Adds the columns "position" and "transient" to the column lists with which the registered publications publish an outbox.
+-- The CDC relay needs them to settle a row. admin/2_publication.sql calls this function. A table is dropped from a
+-- publication and added again in one transaction, so the slot misses no row.
 --
--- That is safe only if every event has a row that stays until Kafka has acknowledged it. The write functions do not
--- guarantee this, so the list is empty unless a test has turned on the setting outbox.test_healing. It is also empty while
--- the slot has fallback rows, lost safety copies or spilled events, and while an operator repairs or has retired the slot.
--- The publication must have the column "position", or the relay could not tell which changes the table has supplied.
-CREATE FUNCTION outbox_healed_by(slot text, publication text)
-RETURNS TABLE (outbox regclass, schema_name name, table_name name, row_filter text)
+-- PostgreSQL 14 has no column lists. There, the names prattrs and prqual resolve to the subquery postgres_14.
+CREATE FUNCTION outbox_complete_publication(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
+DECLARE
+  lacking record;
 BEGIN
-  IF current_setting('outbox.test_healing', true) IS DISTINCT FROM 'on' THEN
-    RETURN;
-  ELSIF outbox_home.outbox_has_lost_copies(slot)
-     OR EXISTS (SELECT FROM outbox_home.outbox_fallback JOIN outbox_home.outbox_shards USING (outbox_table) WHERE slot_name = slot)
-     OR EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0)
-     OR EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND in_repair)
-     OR EXISTS (
-       SELECT FROM outbox_home.outbox_served_by(slot) AS served
-       WHERE served.relay = 'cdc' AND (
-         served.publication <> outbox_healed_by.publication
-         OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
-         OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox))))
-  THEN
-    RETURN;
-  END IF;
-  RETURN QUERY
-  SELECT served.outbox, served.schema_name, served.table_name, served.row_filter FROM outbox_home.outbox_served_by(slot) AS served
-  WHERE served.relay = 'cdc';
+  FOR lacking IN
+    SELECT listed.* FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14, LATERAL (
+      SELECT publication_name, string_agg(quote_ident(attname), ', ' ORDER BY attnum), min(pg_get_expr(prqual, prrelid))
+      FROM outbox_home.outbox_shards JOIN pg_publication AS p ON pubname = publication_name
+      JOIN pg_publication_rel ON prpubid = p.oid AND prrelid = outbox
+      JOIN pg_attribute ON attrelid = outbox AND (attnum = ANY (prattrs::smallint[]) OR attname IN ('position', 'transient'))
+      WHERE outbox_table = outbox
+      GROUP BY publication_name HAVING bool_or(attnum <> ALL (prattrs::smallint[]))) AS listed (name, columns, filter)
+  LOOP
+    EXECUTE format('ALTER PUBLICATION %I DROP TABLE %s', lacking.name, outbox);
+    EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s (%s)%s', lacking.name, outbox, lacking.columns, ' WHERE (' || lacking.filter || ')');
+  END LOOP;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_healed_by(text, text) IS
-  'Private: the outboxes whose pending rows the connector of a slot reads from the table when the slot cannot supply them.';
+COMMENT ON FUNCTION outbox_complete_publication(regclass) IS 'Private: part of admin/2_publication.sql.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the names of the login roles that may insert and delete an outbox's rows directly, or NULL if there are none.
+-- Such a role can write an event that exists only in the WAL, and that is lost together with the slot.
+--
+-- A login role counts as having the privileges of every role of which it is a member. This applies even without
+-- inheritance, because the login role can use SET ROLE. The exception is a membership that allows neither inheritance nor
+-- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership.
+--
+-- Administrators are not listed. These are the superusers and the roles with CREATEROLE, which managed services give out
+-- instead of a superuser.
+CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH RECURSIVE acting (login, role) AS (
+    SELECT oid, oid FROM pg_roles WHERE rolcanlogin AND NOT rolsuper AND NOT rolcreaterole
+    UNION
+    SELECT login, roleid FROM acting JOIN pg_auth_members AS membership ON member = role
+    WHERE NOT to_jsonb(membership) @> '{"inherit_option": false, "set_option": false}'),
+  writers (name) AS (
+    SELECT login::regrole::text FROM acting JOIN pg_roles ON pg_roles.oid = role WHERE NOT rolsuper
+    GROUP BY login HAVING bool_or(has_any_column_privilege(role, outbox, 'INSERT')) AND bool_or(has_table_privilege(role, outbox, 'DELETE')))
+  SELECT string_agg(name, ', ' ORDER BY name) FROM writers
+$function$;
+
+COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
+  'Private: the roles that can write events whose rows do not stay. NULL if there is none.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns an SQL condition that is true if the event of a row is held for a registered slot. The row must have the alias
--- "event". A spilled event, which has a negative place, does not count. The condition lets the planner use only the index of
--- the event IDs.
+-- "event". The condition lets the planner use only the index of the event IDs.
 CREATE FUNCTION outbox_held_condition(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT format(
     'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id
-       AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[]) AND held.place > 0
-            AND coalesce(held.row_position = event.position, true)) IS TRUE OFFSET 0)',
+       AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[])
+            AND held.row_position = event.position) IS TRUE OFFSET 0)',
     $name$outbox_home.outbox_held$name$, outbox::oid, ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox))
 $function$;
 
@@ -11782,64 +8497,10 @@ COMMENT ON FUNCTION outbox_held_condition(regclass) IS 'Private: an SQL conditio
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds the column "position" to the column lists with which the registered publications publish an outbox. The CDC relay
--- settles a row by its position and ID. admin/2_publication.sql calls this function.
---
--- A table is dropped from a publication and added again in one transaction, so the slot misses no row. The identifiers in
--- the catalog change nevertheless. The function therefore updates the two stored copies of them, if they were current.
--- Otherwise the change would be reported as a possible gap, and the baseline in outbox_marks would be void.
-CREATE FUNCTION outbox_publish_position(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry outbox_home.outbox_registry;
-  lacking record;
-  earlier text;
-  later text;
-BEGIN
-  IF NOT EXISTS (SELECT FROM outbox_home.outbox_lacking_position(outbox)) THEN
-    RETURN;
-  END IF;
-  SELECT * INTO STRICT entry FROM outbox_home.outbox_registry WHERE outbox_table = outbox FOR UPDATE;
-  earlier := outbox_home.outbox_publication_entry(outbox, entry.publication_name::name, entry.shards);
-  FOR lacking IN SELECT * FROM outbox_home.outbox_lacking_position(outbox) LOOP
-    EXECUTE format('ALTER PUBLICATION %I DROP TABLE %s', lacking.name, outbox);
-    EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s (%s, position)%s', lacking.name, outbox, lacking.columns, ' WHERE (' || lacking.filter || ')');
-  END LOOP;
-  later := outbox_home.outbox_publication_entry(outbox, entry.publication_name::name, entry.shards);
-  UPDATE outbox_home.outbox_registry SET publication_entry = later WHERE outbox_table = outbox AND publication_entry = earlier;
-  UPDATE outbox_home.outbox_marks SET publication_entry = later WHERE outbox_table = outbox AND publication_entry = earlier;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_publish_position(regclass) IS 'Private: part of admin/2_publication.sql.';
-
--- Lists the registered publications of an outbox whose column list lacks "position", with that list and the row filter.
--- PostgreSQL 14 has no column lists. There, the names prattrs and prqual resolve to the subquery postgres_14.
-CREATE FUNCTION outbox_lacking_position(outbox regclass) RETURNS TABLE (name text, columns text, filter text)
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT lacking.* FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14, LATERAL (
-    SELECT publication_name,
-           (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
-            WHERE attrelid = outbox AND attnum = ANY (prattrs::smallint[])),
-           pg_get_expr(prqual, prrelid)
-    FROM outbox_home.outbox_shards JOIN pg_publication AS p ON pubname = publication_name
-    JOIN pg_publication_rel ON prpubid = p.oid AND prrelid = outbox
-    WHERE outbox_table = outbox
-      AND (SELECT attnum FROM pg_attribute WHERE attrelid = outbox AND attname = 'position') <> ALL (prattrs::smallint[])) AS lacking
-$function$;
-
-COMMENT ON FUNCTION outbox_lacking_position(regclass) IS 'Private: the publications that leave out the position of an outbox''s rows.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
--- owner, because the table's triggers run with that role's privileges. A new outbox is listed before the connector has
--- registered for it, because the slot already delivers its rows. During a switch of relays, the polling relay marks the rows.
+-- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
+-- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE sql STABLE
@@ -11848,7 +8509,8 @@ AS $function$
   SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
-  WHERE slot_name = slot AND shard.relay IN ('cdc', 'unknown') AND pg_has_role(relowner, 'USAGE')
+  WHERE slot_name = slot AND pg_has_role(relowner, 'USAGE')
+    AND (shard.relay IN ('cdc', 'switching') OR shard.relay = 'unknown' AND outbox_home.outbox_is_published(outbox_table, publication_name))
   ORDER BY outbox_table
 $function$;
 
@@ -11877,41 +8539,30 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Settles the rows of held events that Kafka has acknowledged, or that an operator has discarded. The caller has deleted
--- the events from outbox_held. An event that was held without its position is settled by its ID.
+-- the events from outbox_held. An event without a position has no row.
 --
--- Marking a row runs the triggers of its table with the privileges of the calling function's owner. This function therefore
--- does nothing unless the table is a registered outbox of that owner. It also does nothing for a second slot on the table,
--- because the registered slot may not have delivered the event.
+-- Settling a row runs the triggers of its table with the privileges of the calling function's owner. This function
+-- therefore does nothing unless the table is a registered outbox of that owner. It also does nothing for a second slot on
+-- the table, because the registered slot may not have delivered the event.
 CREATE FUNCTION outbox_settle_held(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS void
-LANGUAGE plpgsql VOLATILE
+LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
 AS $function$
-DECLARE
-  without_position CONSTANT uuid[] := ARRAY(SELECT id FROM unnest(positions, ids) AS given (position, id) WHERE position IS NULL);
-BEGIN
-  IF NOT EXISTS (SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot)
-     OR NOT outbox_home.outbox_is_owned(outbox)
-  THEN
-    RETURN;
-  ELSIF cardinality(without_position) > 0 THEN
-    EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
-    USING without_position;
-  END IF;
-  PERFORM outbox_home.outbox_settle_rows(outbox, array_agg(position), array_agg(id))
-  FROM unnest(positions, ids) AS given (position, id) WHERE position IS NOT NULL HAVING count(*) > 0;
-END
+  SELECT outbox_home.outbox_settle_rows(outbox, array_agg(position), array_agg(id))
+  FROM unnest(positions, ids) AS given (position, id)
+  WHERE position IS NOT NULL AND outbox_home.outbox_is_owned(outbox)
+    AND EXISTS (SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot)
+  HAVING count(*) > 0
 $function$;
 
 COMMENT ON FUNCTION outbox_settle_held(text, regclass, bigint[], uuid[]) IS
-  'Private: marks the rows of held events that were delivered or discarded.';
+  'Private: settles the rows of held events that were delivered or discarded.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Settles the rows of delivered events, which means that it marks them as published. "positions" and "ids" are parallel
--- arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A row that cannot be
--- marked is recorded in outbox_unsettled.
+-- Settles the rows of delivered events: it deletes the transient rows, and marks the others as published. "positions" and
+-- "ids" are parallel arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A
+-- row that cannot be settled is recorded in outbox_unsettled.
 CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11922,14 +8573,15 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_settle_rows(regclass, bigint[], uuid[]) IS
-  'Private: marks the given pending rows as published, and records those that stay pending.';
+  'Private: deletes or marks the given pending rows, and records those that stay pending.';
 
--- Marks the given rows as published, and returns those that stay pending, with the reason. It leaves out the rows of held
+-- Deletes or marks the given rows, and returns those that stay pending, with the reason. It leaves out the rows of held
 -- events, because those events have not reached Kafka.
 --
--- The function first looks for the rows, and runs the UPDATE only if it has found one. An UPDATE would run the user's
--- statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has only the
--- SQLSTATE, because a trigger's message could quote a payload.
+-- Usually all rows are transient and free, so the function first tries a plain DELETE if the first row is transient. For
+-- the remaining rows, it runs a DELETE or UPDATE only if it has found a row of that kind. Such a statement would run the
+-- user's statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has
+-- only the SQLSTATE, because a trigger's message could quote a payload.
 --
 -- The connector makes deferred triggers immediate before its call. This function must not do that, because the caller's own
 -- deferred triggers would then run with the owner's privileges.
@@ -11942,34 +8594,82 @@ SET jit = off
 AS $function$
 DECLARE
   -- IS TRUE keeps the planner from choosing a join, whose plan could read all pending rows.
-  is_given CONSTANT text :=
-    'published_at IS NULL AND position = ANY ($1) AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
+  has_key CONSTANT text := '((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
+  is_given CONSTANT text := 'published_at IS NULL AND position = ANY ($1) AND ' || has_key
+    || CASE WHEN pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN ' AND NOT ' || outbox_home.outbox_held_condition(outbox) ELSE '' END;
   find CONSTANT text := format(
-    'SELECT array_agg(position), array_agg(id) FROM %s AS event WHERE %s AND NOT %s',
-    outbox, is_given, outbox_home.outbox_held_condition(outbox));
+    'SELECT array_agg(position), array_agg(id), bool_or(transient), bool_or(transient IS NOT TRUE) FROM %s AS event WHERE %s', outbox, is_given);
+  is_free CONSTANT text := format(
+    'published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %s AS event WHERE %s FOR NO KEY UPDATE SKIP LOCKED)) AND %s',
+    outbox, is_given, has_key);
+  has_transient boolean;
+  has_retained boolean;
+  deleted bigint;
 BEGIN
   BEGIN
-    EXECUTE find INTO positions, ids USING positions, ids;
+    EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
+    IF has_transient THEN
+      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
+      GET DIAGNOSTICS deleted = ROW_COUNT;
+      IF deleted = cardinality(ids) THEN
+        RETURN;
+      END IF;
+    END IF;
+  EXCEPTION WHEN OTHERS THEN
+    NULL; -- The following statements skip locked rows, and report any other error.
+  END;
+  BEGIN
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     IF positions IS NULL THEN
       RETURN;
     END IF;
-    PERFORM set_config('outbox.marking', 'on', true);
-    EXECUTE format(
-      'UPDATE %1$s SET published_at = clock_timestamp()
-       WHERE published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %1$s WHERE %2$s FOR NO KEY UPDATE SKIP LOCKED))
-         AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox, is_given)
-    USING positions, ids;
-    PERFORM set_config('outbox.marking', '', true);
-    EXECUTE find INTO positions, ids USING positions, ids;
+    IF has_transient THEN
+      EXECUTE format('DELETE FROM %s WHERE transient AND %s', outbox, is_free) USING positions, ids;
+    END IF;
+    IF has_retained THEN
+      PERFORM set_config('outbox.marking', 'on', true);
+      EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
+      PERFORM set_config('outbox.marking', '', true);
+    END IF;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
-    reason := format('marking them has failed with SQLSTATE %s', SQLSTATE);
+    reason := format('deleting or marking them has failed with SQLSTATE %s', SQLSTATE);
   END;
   RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_try_settling(regclass, bigint[], uuid[]) IS 'Private: part of outbox_settle_rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Puts the slots of an outbox into use, also after they were dropped for good. admin/3_slot.sql calls this function when
+-- the slots exist.
+--
+-- It records the baselines of all outboxes of these slots, so that the events from now on come through the slots in commit
+-- order, even if the connector starts later. If a connector is already the reader of a slot, that connector records them.
+CREATE FUNCTION outbox_start_baselines(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  slot text;
+BEGIN
+  FOR slot IN
+    SELECT slot_name FROM outbox_home.outbox_shards AS own
+    WHERE outbox_table = outbox AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = own.slot_name)
+    ORDER BY shard
+  LOOP
+    UPDATE outbox_home.outbox_slots SET is_dropped = false WHERE slot_name = slot AND is_dropped;
+    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.cdc.' || slot, 0));
+    PERFORM outbox_home.outbox_renew_baseline(slot, served.publication, served.outbox, served.row_filter, true)
+    FROM outbox_home.outbox_served_by(slot) AS served;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_start_baselines(regclass) IS 'Private: part of admin/3_slot.sql.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -12076,8 +8776,8 @@ EXECUTE pg_catalog.replace($source$
 -- The function takes these steps:
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
---    relay uses. A transient event has no row in the outbox, so the event is then gone.
--- 2. It marks the events that do have a row in the outbox as published. For held events, outbox_resolve_held does that.
+--    relay uses.
+-- 2. It marks the events' rows as published. For held events, outbox_resolve_held does that, and deletes a transient row.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
@@ -12184,8 +8884,7 @@ EXECUTE pg_catalog.replace($source$
 -- time. And a notifying transaction cannot run PREPARE TRANSACTION.
 --
 -- The trigger should therefore exist only on an outbox that the polling relay reads. The CDC relay needs no notifications,
--- but the trigger would still fire for every insert. That includes the insert of a transient event, whose row is deleted
--- again at once.
+-- but the trigger would still fire for every insert.
 --
 -- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
 -- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1
@@ -12299,17 +8998,16 @@ COMMENT ON FUNCTION outbox_polled_until(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records in outbox_registry that a polling relay reads an outbox, so that the write functions leave every event in the
--- table. Returns a warning for the relay's log, or NULL. The polling relay calls the function when it starts, and then
+-- Records in outbox_registry that a polling relay reads an outbox, so that the write functions write rows that it
+-- marks. Returns a warning for the relay's log, or NULL. The polling relay calls the function when it starts, and then
 -- every ten seconds. "carries_bytes" says whether the relay can publish binary payloads and tombstones. If it is NULL, the
 -- recorded value stays unchanged.
 --
 -- If the outbox is not in the registry, the function does nothing. If a CDC relay is already registered, the function sets
 -- the outbox's kind of relay to "switching", which means that both kinds of relay have registered.
 --
--- The function also does some maintenance. It runs outbox_prune_polled_flags (see below). If the outbox was already
--- registered as polled, it also advances the outbox's bookmarks. A bookmark is the stored point at which a repeated scan
--- can start, such as the scan for unpublished rows.
+-- If the outbox was already registered as polled, the function also advances the bookmark at which the scan for unpublished
+-- rows can start.
 CREATE FUNCTION outbox_polling_register(outbox regclass, carries_bytes boolean DEFAULT NULL) RETURNS text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -12322,12 +9020,10 @@ BEGIN
   ELSIF NOT outbox_home.outbox_is_owned(outbox) THEN
     RETURN format('%s does not belong to %I, so its relay cannot be registered. Run admin/1_roles.sql for it.', outbox, current_user);
   ELSIF registered IN ('unknown', 'cdc') THEN
-    PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, false, outbox);
+    PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, outbox);
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
-  PERFORM outbox_home.outbox_prune_polled_flags(outbox);
   IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
-    PERFORM outbox_home.outbox_advance_flag_bookmark(outbox, shards, shard) FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
     PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
   END IF;
   RETURN outbox_home.outbox_relay_problem(outbox);
@@ -12336,58 +9032,6 @@ $function$;
 
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
-
--- Deletes the obsolete flags of a polled outbox. A flag is an entry in outbox_fallback that tells a CDC relay to read a row
--- from the outbox table instead of from the slot. The flag is obsolete once its outbox row is published or deleted.
---
--- The function outbox_prune_flags has the same purpose, but examines all flags at once. This variant limits its work,
--- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
--- or after a page without an obsolete flag. The next call continues after the last page that was examined, or starts at the
--- beginning if this call has reached the end of the flags.
---
--- Several tasks of the polling relay can call the function at the same time, so it tries to take an advisory lock for the
--- outbox. If another task holds the lock, that task is already doing this work, and the function returns at once.
-CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
-AS $function$
-DECLARE
-  page CONSTANT integer := 1000;
-  max_pages CONSTANT integer := 300;
-  resumed CONSTANT bigint := outbox_home.outbox_bookmark('polled flags'::text, outbox::oid::text, ''::text, true);
-  after bigint := coalesce(resumed, -9223372036854775807);
-  examined bigint;
-  pruned bigint;
-BEGIN
-  IF NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
-    RETURN; -- another task is doing it
-  END IF;
-  PERFORM FROM outbox_home.outbox_fallback
-  WHERE outbox_table = outbox AND lsn >= (
-    SELECT min(outbox_home.outbox_first_flag(outbox, shards, shard)) FROM outbox_home.outbox_shards WHERE outbox_table = outbox)
-  ORDER BY lsn LIMIT 1;
-  IF NOT FOUND THEN
-    RETURN;
-  END IF;
-  FOR number IN 1 .. max_pages LOOP
-    EXECUTE format(
-      'WITH page AS (SELECT ctid, position, id FROM %1$s WHERE outbox_table = $1 AND position > $2 ORDER BY position LIMIT $3),
-       pruned AS (
-         DELETE FROM %1$s WHERE ctid = ANY (ARRAY(
-           SELECT ctid FROM page
-           WHERE NOT EXISTS (SELECT FROM %2$s WHERE id = page.id AND position = page.position AND published_at IS NULL OFFSET 0)))
-         RETURNING 1)
-       SELECT count(*), max(position), (SELECT count(*) FROM pruned) FROM page', $name$outbox_home.outbox_fallback$name$, outbox)
-    INTO examined, after, pruned USING outbox, after, page;
-    EXIT WHEN examined < page OR pruned = 0;
-  END LOOP;
-  IF examined = page OR resumed IS NOT NULL THEN
-    PERFORM outbox_home.outbox_set_bookmark('polled flags'::text, outbox::oid::text, ''::text, CASE WHEN examined = page THEN after END::numeric, true);
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_prune_polled_flags(regclass) IS 'Private: outbox_prune_flags for a caller that repeats.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -12424,1530 +9068,6 @@ COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. A safety copy is a
--- stored copy of an event, from which the event is restored after its slot was lost. The script admin/3_slot.sql calls this
--- function before each batch of copies that it restores. Restoring writes WAL, which every slot of the server has to
--- retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running releases that WAL
--- after a while.
---
--- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
--- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is
--- half of max_slot_wal_keep_size. The restore waits for every slot whose headroom is below its reserve. A wait has a
--- deadline, which the setting outbox.recovery_timeout determines. By default, the deadline is 2 minutes after the wait
--- began.
---
--- One call performs only one short step of the wait. The function returns the state of the wait in its two INOUT
--- parameters:
---
--- - "waiting" holds the deadline of the current wait, and the restart_lsn that each awaited slot had when the wait began.
---   It is NULL when the wait is over.
--- - "reserves" maps a slot's name to a reserve that replaces the default. A null value means that the slot is ignored.
---
--- The caller passes both results to the next call, and repeats the call until "waiting" is NULL. The caller may then
--- restore a batch.
---
--- If a slot still has less headroom than its reserve at the deadline, the function gives the slot a new entry in
--- "reserves":
---
--- - If the slot has advanced during the wait, its reserve becomes half of its current headroom. The restore can then use
---   the other half before it waits again.
--- - If the slot has not advanced, the function raises a warning, and ignores the slot from then on. It does the same if the
---   new reserve would be below 4 MB, which is about the amount of WAL that one batch writes.
-CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  reserve CONSTANT bigint := pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2;
-  patience CONSTANT interval := coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '2 minutes');
-  endangered CONSTANT jsonb := (
-    SELECT jsonb_object_agg(slot_name, restart_lsn) FROM pg_replication_slots
-    WHERE safe_wal_size < CASE WHEN reserves ? slot_name THEN (reserves ->> slot_name)::bigint ELSE reserve END);
-  least_reserve CONSTANT bigint := pg_size_bytes('4MB'); -- about one batch
-  slot record;
-BEGIN
-  IF endangered IS NULL THEN
-    waiting := NULL;
-  ELSIF waiting IS NULL THEN
-    waiting := jsonb_build_object('until', clock_timestamp() + patience, 'slots', endangered);
-    RAISE NOTICE 'Waiting up to % for these slots to release WAL, because restoring more could invalidate them: %.',
-      patience, (SELECT string_agg(name, ', ') FROM jsonb_object_keys(endangered) AS name);
-  ELSIF clock_timestamp() < (waiting ->> 'until')::timestamptz THEN
-    PERFORM pg_sleep(0.25);
-  ELSE
-    FOR slot IN SELECT * FROM pg_replication_slots WHERE endangered ? slot_name LOOP
-      IF to_jsonb(slot.restart_lsn) IS DISTINCT FROM waiting -> 'slots' -> slot.slot_name AND slot.safe_wal_size / 2 >= least_reserve THEN
-        reserves := reserves || jsonb_build_object(slot.slot_name, slot.safe_wal_size / 2);
-      ELSE
-        reserves := reserves || jsonb_build_object(slot.slot_name, NULL);
-        RAISE WARNING 'Slot "%" has released too little WAL within %, so the restore continues, and may invalidate it.', slot.slot_name, patience
-          USING HINT = 'To keep that slot, interrupt this, start its reader or raise max_slot_wal_keep_size, and repeat the recovery.';
-      END IF;
-    END LOOP;
-    waiting := NULL;
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
-  'Private: one step of waiting until the other slots have half of their WAL limit left. Repeat it with its results until waiting is NULL.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Waits until no process reads the slot, and fails if that takes longer than the setting outbox.recovery_timeout. The
--- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call it before they change a slot. The wait is needed
--- because Kafka Connect stops a task asynchronously, so a stopped connector can still hold the slot.
-CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
-  reader integer;
-BEGIN
-  LOOP
-    reader := (SELECT active_pid FROM pg_replication_slots WHERE slot_name = slot);
-    EXIT WHEN reader IS NULL;
-    IF clock_timestamp() > deadline THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'object_in_use',
-        MESSAGE = format('Slot "%s" is still in use by process %s. The slot was not changed.', slot, reader),
-        HINT = 'Stop the connector that reads it, then run this file again.';
-    END IF;
-    PERFORM pg_sleep(0.1);
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_await_slot(text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Waits until the transactions that are open in this database have ended, including those that have not written yet. The
--- function fails if the wait takes longer than the setting outbox.recovery_timeout. The argument "slot" is used only in the
--- error message.
---
--- The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they read a slot to its end.
--- A slot shows a transaction's changes only after the commit, so the scripts would otherwise miss the changes of the open
--- transactions.
---
--- The function waits in two rounds. Each round lists the open and the prepared transactions, and waits until the listed
--- ones have ended. The second round is needed if a listed transaction runs PREPARE TRANSACTION during the first round. That
--- transaction leaves its session, so the first round takes it as ended, although it can still commit. The second round
--- lists it as a prepared transaction, and waits for it.
-CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  deadline CONSTANT timestamptz := outbox_home.outbox_recovery_deadline();
-  awaited text[];
-BEGIN
-  FOR round IN 1 .. 2 LOOP
-    awaited := NULL;
-    LOOP
-      PERFORM pg_stat_clear_snapshot();
-      awaited := ARRAY(
-        SELECT name FROM (
-          SELECT format('transaction %s of process %s', virtualxid, pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
-          WHERE locktype = 'virtualxid' AND virtualxid = virtualtransaction
-            AND datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
-          UNION ALL
-          SELECT format('prepared transaction %L', gid) FROM pg_prepared_xacts WHERE database = current_database()
-        ) AS open (name)
-        WHERE awaited IS NULL OR name = ANY (awaited));
-      EXIT WHEN awaited = '{}';
-      IF clock_timestamp() > deadline THEN
-        RAISE EXCEPTION USING
-          ERRCODE = 'object_in_use',
-          MESSAGE = format('Cannot read slot "%s" to its end while %s is open. The slot was not changed.', slot, awaited[1]),
-          HINT = 'Let it finish, then run this file again. Until then, writers keep their rows.';
-      END IF;
-      PERFORM pg_sleep(0.05);
-    END LOOP;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether the connector OutboxCdcSource is expected to read a slot of this name. The slot itself does not have to
--- exist. outbox_note_slot_gone and outbox_slot_made call this function when a slot is lost or replaced. The result is true
--- if two conditions hold:
---
--- 1. The connector has read a slot of this name before. Its heartbeats set outbox_copying.relay_cluster, and that value
---    outlasts the slot.
--- 2. Every outbox of the slot is still registered with the CDC relay, and recovery/retire_slot.sql has not taken the slot
---    out of use.
-CREATE FUNCTION outbox_awaits_connector(slot text) RETURNS boolean
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT EXISTS (SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot AND relay_cluster IS NOT NULL)
-    AND (SELECT bool_and(shard.relay = 'cdc' AND entry.retired_after IS NULL)
-         FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table)
-         WHERE shard.slot_name = slot) IS TRUE
-$function$;
-
-COMMENT ON FUNCTION outbox_awaits_connector(text) IS
-  'Private: whether OutboxCdcSource has read a slot of this name, and is still the relay of its outboxes.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
--- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
---
--- The repair may later record a gap, which is a period whose events may be lost. A gap normally excludes the time during
--- which writers were meant to store safety copies. A safety copy is a row of outbox_copies from which a lost event can be
--- restored.
---
--- That exclusion is unsafe if a program other than the connector has advanced the slot, because writers may then have
--- stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
---
--- Once the slot is dropped, nothing shows that another program had advanced it, so this function checks beforehand. If
--- another program has advanced the slot, the function sets outbox_copying.healthy_age to NULL. That value means that
--- writers store no copies, so no time is excluded from a gap that is recorded later.
-CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  -- Another reader has moved the slot, so writers may have stopped copying. That is unknown once the slot is dropped.
-  UPDATE outbox_home.outbox_copying SET healthy_age = NULL WHERE slot_name = slot AND outbox_home.outbox_slot_skip(slot) IS NOT NULL;
-  INSERT INTO outbox_home.outbox_slots (slot_name, in_repair) VALUES (slot, true)
-  ON CONFLICT (slot_name) DO UPDATE SET in_repair = true
-$function$;
-
-COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Starts to retire a slot. To retire a slot means to move its undelivered events into the outbox tables, and then to drop
--- the slot. The script recovery/retire_slot.sql calls this function first, so that writers leave their new events in the
--- outbox tables. The function takes these steps:
---
--- 1. It fails if the slot needs a repair before it can be read, for example because it is invalidated or undecodable.
--- 2. It records a possible gap, which is a warning in outbox_status that events may have been lost. It does so if the slot
---    is missing, or if the slot was recreated or advanced past WAL that the connector had not read. The gap must be
---    recorded at this point, because retiring the slot removes the evidence of such a loss.
--- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last "position" that the outbox's
---    sequence has assigned, so it marks where the retirement began.
--- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every
---    event in the outbox table.
-CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
-  code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
-  outbox regclass;
-BEGIN
-  IF code IN ('slot_invalidated', 'slot_in_repair', 'slot_undecodable')
-     OR code = 'publication_missing' AND current_setting('server_version_num')::integer < 180000 THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('The events cannot be copied, because %s. Nothing was changed.',
-                       outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text)),
-      HINT = 'Run recovery/repair_slot.sql first.';
-  END IF;
-  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
-  -- Retiring a slot must not hide an earlier gap.
-  PERFORM outbox_home.outbox_note_slot_skip(slot);
-  IF code = 'slot_missing' THEN
-    PERFORM outbox_home.outbox_end_repair(slot, publication);
-  END IF;
-  FOR outbox IN
-    UPDATE outbox_home.outbox_registry SET retired_after = outbox_home.outbox_last_position(outbox_table)
-    WHERE retired_after IS NULL AND outbox_table IN (
-      SELECT outbox_table FROM outbox_home.outbox_shards
-      WHERE slot_name = slot
-        AND (relay = 'cdc' OR code = 'publication_missing' OR outbox_home.outbox_is_published(outbox_table, publication_name)))
-    RETURNING outbox_table
-  LOOP
-    PERFORM outbox_home.outbox_regenerate(outbox);
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_begin_retirement(text, text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Clears the warning of a possible gap that the view outbox_status shows, and returns whether there was such a warning. If
--- "outbox" is NULL, it clears the warnings of all outboxes. An operator calls it after checking the events that may not
--- have reached Kafka. The function also deletes the outbox's row from outbox_gap_starts, the table that records when a
--- possible gap began and ended.
-CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = outbox OR outbox IS NULL;
-  UPDATE outbox_home.outbox_registry SET possible_gap = NULL, possible_gap_at = NULL
-  WHERE (outbox_table = outbox OR outbox IS NULL) AND possible_gap IS NOT NULL;
-  RETURN FOUND;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
-  'Acknowledges the possible gap that outbox_status shows for an outbox, or for all outboxes. Returns whether there was one.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records the result of repairing a slot. The script recovery/repair_slot.sql calls this function as its last step. By
--- then, the slot either can be decoded or is gone. outbox_begin_retirement, which prepares a slot for being dropped on
--- purpose, also calls this function if it finds that the slot is already gone.
---
--- - If the slot is gone, the function records a "possible gap", which is a warning that some events may never reach Kafka.
---   It does not restore the slot's undelivered events from their copies in outbox_copies, because admin/3_slot.sql does
---   that later, in batches.
--- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
---   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
---
--- The function can also delete the "marks" of the slot's outboxes. An outbox's marks are its entry in outbox_marks, which
--- shows which of the outbox's rows have reached the slot. Without that entry, outbox_resend assumes that no
--- row has reached the slot, and sends all unpublished rows again. The entry is deleted in two cases:
---
--- - The slot is gone.
--- - The outbox's relay is not OutboxCdcSource. Only that connector records how far it has read. With another relay, someone
---   could have recreated the slot by hand without leaving a trace, so the entry cannot be trusted.
-CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  is_gone CONSTANT boolean := NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot);
-BEGIN
-  IF is_gone THEN
-    PERFORM outbox_home.outbox_note_slot_gone(slot::name, 1); -- admin/3_slot.sql restores the copies, in batches
-  ELSE
-    PERFORM outbox_home.outbox_note_slot_skip(slot);
-    INSERT INTO outbox_home.outbox_slots (slot_name, decodable_with)
-    VALUES (slot, (SELECT oid FROM pg_publication WHERE pubname = publication))
-    ON CONFLICT (slot_name) DO UPDATE SET decodable_with = excluded.decodable_with, undecodable_at = NULL, in_repair = false;
-  END IF;
-  -- Without OutboxCdcSource, nothing shows that a slot was recreated by hand. With no marks, every unpublished row is resent.
-  DELETE FROM outbox_home.outbox_marks
-  WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot AND (is_gone OR relay <> 'cdc'));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_end_repair(text, text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Converts the content of a logical decoding message into the format of a safety copy in outbox_copies, which is a JSON
--- object with one member per outbox column. Returns NULL if the content is not a valid event. outbox_restore_events and
--- outbox_cdc_copy call it for the messages that they read from a slot.
---
--- The message's commit time becomes the event's created_at, but only if the outbox is not partitioned. In a partitioned
--- outbox, the partition for that time may have been dropped already. The function then omits created_at, so that the
--- restored row gets the column's default.
-CREATE FUNCTION outbox_event_of_message(outbox regclass, content bytea, committed_at timestamptz) RETURNS json
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  message jsonb;
-BEGIN
-  message := convert_from(content, 'UTF8');
-  RETURN (
-    SELECT json_object_agg(key, value) FROM jsonb_each(message || jsonb_build_object('created_at', committed_at))
-    WHERE key IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers')
-       OR key = 'created_at' AND (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox) -- its partition may be gone
-    HAVING num_nulls((message ->> 'id')::uuid, message ->> 'aggregate_type', message ->> 'aggregate_id', message ->> 'event_type',
-                     message -> 'payload', message ->> 'headers') = 0);
-EXCEPTION WHEN data_exception THEN
-  RETURN NULL;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_event_of_message(regclass, bytea, timestamp with time zone) IS
-  'Private: a logical decoding message as outbox_copies stores it, or NULL if it is not an event.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Converts an insert that was decoded from a slot into the format in which outbox_copies stores an event. That format is a
--- JSON object with one member per outbox column. "column_texts" maps each column's name to its value as text.
--- outbox_restore_events and outbox_cdc_copy call this function.
---
--- It returns NULL if the insert lacks one of the six columns of an event, which happens if the publication's column list
--- omits that column. Such an event is not lost. While the publication lacks an event column, writers keep their rows in the
--- outbox table, and the relay later publishes the events from there.
-CREATE FUNCTION outbox_event_of_row(outbox regclass, column_texts jsonb) RETURNS json
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RETURN (
-    SELECT json_object_agg(key, CASE WHEN typoutput IN ('json_out'::regproc, 'jsonb_out'::regproc) THEN value::json ELSE to_json(value) END)
-    FROM jsonb_each_text(column_texts) JOIN pg_attribute ON attrelid = outbox AND attname = key::name JOIN pg_type ON pg_type.oid = atttypid
-    -- While a publication lacks event columns, writers keep their rows.
-    HAVING column_texts ?& '{id, aggregate_type, aggregate_id, event_type, payload, headers}');
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_event_of_row(regclass, jsonb) IS
-  'Private: a decoded insert as outbox_copies stores it, or NULL.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
--- outbox table instead. The script recovery/retire_slot.sql first makes the writers leave new events in the outbox tables.
--- It then copies the slots' undelivered events into those tables as "fallback rows", which a relay later publishes from the
--- table. Finally, it calls this function in the transaction that drops the slots.
---
--- The function takes these steps:
---
--- 1. It fails if another session has cancelled the retirement in the meantime. After a cancellation, writers rely on one of
---    the slots again to deliver their events.
--- 2. It sets published_at on the retained rows that the slots have delivered, as explained below. A retained row is one
---    that stays in the outbox table after its delivery.
--- 3. It turns the copies of lost events in outbox_copies into fallback rows, and deletes the other copies. An event is lost
---    if the slots can no longer deliver it, and are not known to have delivered it.
--- 4. It deletes the stored state of the slots.
--- 5. It records the LSN and the time of the retirement in outbox_retirements.
---
--- Step 2 considers only the rows whose inserts the slots have seen. It selects those rows by two bounds on the column
--- "position":
---
--- - The position must be above the outbox's baseline. The baseline is a stored position above which every row was written
---   after the slots were created.
--- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
---
--- Step 2 skips two kinds of row in that range, because they have not been delivered:
---
--- - Rows whose events a slot still holds. The script has listed these rows in outbox_fallback.
--- - Rows whose events wait in outbox_held, the table of the events that the CDC relay could not send yet.
---
--- All other rows in the range have been delivered.
-CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry outbox_home.outbox_registry;
-BEGIN
-  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
-  FOR entry IN
-    SELECT * FROM outbox_home.outbox_registry
-    WHERE outbox_table IN (
-      SELECT outbox_table FROM outbox_home.outbox_shards
-      WHERE slot_name = ANY (slots) AND outbox_home.outbox_is_published(outbox_table, publication_name))
-  LOOP
-    IF entry.retired_after IS NULL THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'object_not_in_prerequisite_state',
-        MESSAGE = format('The writers of %s rely on slot "%s" again. The slot was not changed.', entry.outbox_table, entry.slot_name),
-        HINT = 'Another session ran admin/3_slot.sql or added an outbox. Run this file again.';
-    END IF;
-    -- The slots have delivered the retained rows that they saw and no longer hold.
-    IF entry.relay = 'cdc' THEN
-      EXECUTE format(
-        'UPDATE %s AS event SET published_at = now()
-         WHERE published_at IS NULL AND position > $1 AND position <= $2
-           AND NOT EXISTS (SELECT FROM %s WHERE (outbox_table, position, id) = ($3, event.position, event.id))
-           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))',
-        entry.outbox_table, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_held$name$)
-      USING outbox_home.outbox_baseline(entry.outbox_table, entry.slot_name::name, entry.publication_name::name, entry.shards),
-            entry.retired_after, entry.outbox_table;
-    END IF;
-    DELETE FROM outbox_home.outbox_marks WHERE outbox_table = entry.outbox_table;
-  END LOOP;
-  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(slots) AS slot;
-  DELETE FROM outbox_home.outbox_slots WHERE slot_name = ANY (slots);
-  INSERT INTO outbox_home.outbox_retirements (slot_name, wal_end, retired_at)
-  SELECT slot, pg_current_wal_insert_lsn(), clock_timestamp() FROM unnest(slots) AS slot
-  ON CONFLICT (slot_name) DO UPDATE SET wal_end = excluded.wal_end, retired_at = excluded.retired_at;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_forget_slots(text[]) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a possible gap, which is a period whose events may have been lost, for the outboxes of a slot. The view
--- outbox_status shows "reason" to the operator. The callers of this function are OutboxCdcSource, outboxctl and other
--- functions of this schema.
---
--- This function records the whole period, even if some of its events have safety copies. A safety copy is a row of
--- outbox_copies from which a lost event can be restored. To record the loss of a slot, callers use outbox_record_gap
--- instead. outbox_record_gap can leave out the part of the period in which every event has a copy.
-CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_record_gap(slot, reason, false);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible gap for the outboxes of a slot.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. A possible gap is a warning
--- to the operator that the events of some period may never reach Kafka. "slot" is the slot name without the shard's suffix,
--- and "shards" is the number of shards.
---
--- admin/3_slot.sql, outbox_end_repair and outbox_slot_gone call this function. outbox_slot_gone also restores undelivered
--- events from their safety copies in outbox_copies. This function restores nothing, so the caller can commit the gap before
--- it starts to restore events.
---
--- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
--- adds a row again after a new slot has been created. The function takes these steps:
---
--- 1. It extends the gap to the present for each lost slot that the connector has used, but that has no row in outbox_slots.
---    The row is missing because an earlier call has deleted it and recorded a gap. Since that call, a new slot of the same
---    name may have been created, and writers may have relied on it. If the new slot was lost too before outbox_slot_made
---    ran, nothing shows that it ever existed. The function cannot rule this out, so it assumes that later events may be
---    missing too.
--- 2. It records a gap for each lost slot that still has a row in outbox_slots, and deletes that row.
--- 3. It deletes the slot's rows in outbox_marks. Housekeeping uses that table to tell which outbox rows the slot has
---    delivered.
---
--- The function returns true if it has changed something. The caller then has to commit before it creates a new slot,
--- because PostgreSQL cannot create a logical slot in a transaction that has written.
-CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  reason CONSTANT text := 'slot "%s" was dropped or invalidated, with any events that it had not delivered';
-  gone text;
-  was_known boolean := false;
-BEGIN
-  -- An earlier call has removed the record of the slot. Since then, a new slot may have been created, trusted by writers
-  -- and lost, all before outbox_slot_made. Nothing would show that, so the gap extends to the present.
-  PERFORM outbox_home.outbox_record_gap(slot_name, format(reason, slot_name), true)
-  FROM outbox_home.outbox_copying AS state
-  WHERE slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
-    AND outbox_home.outbox_awaits_connector(state.slot_name)
-    AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = state.slot_name)
-    AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = state.slot_name AND s.wal_status <> 'lost');
-  was_known := FOUND; -- the caller has to commit before it creates a slot
-
-  FOR gone IN
-    DELETE FROM outbox_home.outbox_slots AS known
-    WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
-      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
-    RETURNING known.slot_name
-  LOOP
-    PERFORM outbox_home.outbox_record_gap(gone, format(reason, gone), true);
-    was_known := true;
-  END LOOP;
-  DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_note_slot_gone.shards;
-  RETURN FOUND OR was_known;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
-  'Private: outbox_slot_gone without restoring, so that the gap can be committed first.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a "possible gap" for a slot that contains undecodable changes. A possible gap is a warning to the operator that
--- some events may never reach Kafka. Up to PostgreSQL 17, decoding fails at a change that was written while the slot's
--- publication did not exist. The script recovery/repair_slot.sql calls this function, and then skips such changes.
---
--- The function also discards two pieces of stored state, which would be wrong once the script has advanced the slot:
--- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script advances the
---   slot without the relay, so the slot's position would not match that LSN.
--- - It deletes the entries of the slot's outboxes from outbox_marks. While an outbox has such an entry, the housekeeping
---   function outbox_mark_published marks an event as published once the slot has passed the event's commit. It would then
---   also mark the skipped events, which were never published.
-CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_record_gap(
-    slot, format('slot "%s" was undecodable, and recovery skipped the changes that were written without its publication', slot), true);
-  UPDATE outbox_home.outbox_slots SET relay_lsn = NULL WHERE slot_name = slot;
-  DELETE FROM outbox_home.outbox_marks
-  WHERE outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_shards WHERE slot_name = slot);
-$function$;
-
-COMMENT ON FUNCTION outbox_note_undecodable(text) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
--- decoding messages. It omits probes, which are the test rows that the connector writes to check the slot. The function
--- only peeks at the changes, so the slot does not advance. outbox_restore_events, outbox_adopt and outboxctl use it to read
--- undelivered events.
---
--- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
--- logical decoding message, the result has prefix and content.
---
--- "reader" is a role with the REPLICATION privilege. PostgreSQL decodes all the changes during the first FETCH from the
--- cursor, so the function switches to that role only until that FETCH has finished.
---
--- The function parses the output of pgoutput, in version 1 of the logical replication protocol. The first byte of a
--- protocol message gives its type: B is the beginning of a transaction, R describes a table, I is an insert, and M is a
--- logical decoding message. The comment on each WHEN branch lists the fields of that type in their order. The ELSE branch
--- ignores the other types.
-CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
-RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-SET client_encoding = 'UTF8'
-AS $function$
-DECLARE
-  callers_role CONSTANT name := current_user;
-  changes NO SCROLL CURSOR FOR
-    SELECT lsn, data FROM pg_logical_slot_peek_binary_changes(
-      slot::name, upto, NULL, 'proto_version', '1', 'publication_names', quote_ident(publication), 'messages', 'true');
-  columns_of jsonb := '{}'; -- column names by table OID
-  columns text[];
-  message bytea;
-  rest bytea;
-  size integer;
-BEGIN
-  -- The first FETCH decodes everything.
-  EXECUTE format('SET LOCAL ROLE %I', reader);
-  OPEN changes;
-  FETCH changes INTO change_lsn, message;
-  EXECUTE format('SET LOCAL ROLE %I', callers_role);
-
-  WHILE message IS NOT NULL LOOP
-    table_oid := NULL;
-    prefix := NULL;
-    content := NULL;
-    CASE chr(get_byte(message, 0))
-      WHEN 'B' THEN -- final LSN, commit time in microseconds since 2000
-        committed_at := to_timestamp(946684800 + outbox_home.outbox_read_integer(message, 10, 8) / 1e6);
-      WHEN 'R' THEN -- OID, schema, table, replica identity, column count; per column: flags, name, type, modifier
-        rest := substr((outbox_home.outbox_read_string((outbox_home.outbox_read_string(substr(message, 6))).rest)).rest, 4);
-        columns := '{}';
-        WHILE rest <> '' LOOP
-          SELECT substr(field.rest, 9), columns || field.value INTO rest, columns
-          FROM outbox_home.outbox_read_string(substr(rest, 2)) AS field;
-        END LOOP;
-        columns_of := columns_of || jsonb_build_object(outbox_home.outbox_read_integer(message, 2, 4), columns);
-      WHEN 'I' THEN -- OID, 'N', column count; per column: 'n' for NULL, or 't', length, text
-        table_oid := outbox_home.outbox_read_integer(message, 2, 4);
-        IF table_oid = ANY (tables) THEN
-          columns := ARRAY(SELECT jsonb_array_elements_text(columns_of -> table_oid::text));
-          rest := substr(message, 9);
-          column_texts := '{}';
-          FOR i IN 1 .. cardinality(columns) LOOP
-            size := CASE chr(get_byte(rest, 0)) WHEN 't' THEN outbox_home.outbox_read_integer(rest, 2, 4) END;
-            column_texts := column_texts || jsonb_build_object(columns[i], convert_from(substr(rest, 6, size), 'UTF8'));
-            rest := substr(rest, coalesce(6 + size, 2));
-          END LOOP;
-          IF NOT column_texts @> '{"aggregate_type": "outbox-probe", "event_type": "org.outboxconnect.Probe"}' THEN
-            RETURN NEXT;
-          END IF;
-        END IF;
-      WHEN 'M' THEN -- flags, LSN, prefix, length, content
-        IF get_byte(message, 1) = 1 THEN
-          SELECT field.value, substr(field.rest, 5) INTO prefix, content FROM outbox_home.outbox_read_string(substr(message, 11)) AS field;
-          column_texts := NULL;
-          RETURN NEXT;
-        END IF;
-      ELSE -- commit, type, origin, and changes other than inserts
-    END CASE;
-    FETCH changes INTO change_lsn, message;
-  END LOOP;
-  CLOSE changes;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_read_slot(text, text, pg_lsn, name, oid[]) IS 'Private: part of the files in recovery/.';
-
--- Reads a big-endian integer from a pgoutput message, for outbox_read_slot. The integer has the length "bytes", and starts
--- at the byte "first", counted from 1. It is unsigned unless it has 8 bytes.
-CREATE FUNCTION outbox_read_integer(data bytea, first integer, bytes integer) RETURNS bigint
-LANGUAGE sql IMMUTABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT ('x' || lpad(encode(substr(data, first, bytes), 'hex'), 16, '0'))::bit(64)::bigint
-$function$;
-
-COMMENT ON FUNCTION outbox_read_integer(bytea, integer, integer) IS 'Private: part of the files in recovery/.';
-
--- Reads a string that ends with a zero byte from the start of "rest", which is the unread part of a pgoutput message.
--- Returns the string as "value", and the bytes after the zero byte as "rest". outbox_read_slot calls it.
-CREATE FUNCTION outbox_read_string(INOUT rest bytea, OUT value text)
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT substr(rest, terminator + 1), convert_from(substr(rest, 1, terminator - 1), 'UTF8')
-  FROM position('\x00'::bytea IN rest) AS terminator
-$function$;
-
-COMMENT ON FUNCTION outbox_read_string(bytea) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a possible gap for each outbox of a slot. A gap is a period whose events may not have reached Kafka. The view
--- outbox_status shows "reason" and the period of the gap to the operator. outboxctl calls this function, and so do the
--- functions that find that a slot is lost, cannot be decoded or has been advanced.
---
--- is_slot_loss is true if the slot has lost events. A lost event can still be restored if it has a safety copy, which is a
--- backup in the table outbox_copies. That has two consequences:
--- - The gap omits the time during which writers stored copies.
--- - The function clears outbox_copying.read_from. That column holds the LSN since which the slot has skipped no WAL, and
---   outbox_restore_copies restores only the copies before that LSN. Clearing the column makes the copies of the lost events
---   "due" for restoring too.
---
--- Below, an event is called safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
--- For each outbox, the function does the following:
---
--- 1. It skips an outbox that does not use the slot. The registry has a default slot name even for such an outbox, so the
---    name alone proves nothing. A polled outbox is always skipped. An outbox without a registered relay is skipped if its
---    publication exists and the outbox table is not published.
--- 2. If is_slot_loss is true, it computes copied_since, the time from which every event has a safety copy. copied_since
---    stays NULL if the copies cannot be relied on. For example, the write functions may lack the current code for storing
---    copies, because a schema migration was unable to regenerate them. Or some role may be able to write events without the
---    write functions, and so without copies.
--- 3. It skips the outbox if every event before copied_since is safe. The later events have copies, so nothing is missing.
--- 4. It stores the reason in outbox_registry.
--- 5. It stores the start of the gap in outbox_gap_starts, if that time is known. The start is the time up to which every
---    event is safe. A start that lies in the future is deleted, because it was recorded before the server's clock was set
---    back.
--- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If the operator has not
---    cleared an earlier gap, the stored period covers both gaps.
-CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  noted CONSTANT timestamptz := clock_timestamp();
-  entry outbox_home.outbox_registry;
-  copied_since timestamptz;
-  direct_writers text;
-BEGIN
-  FOR entry IN
-    SELECT registered.* FROM outbox_home.outbox_registry AS registered JOIN outbox_home.outbox_shards AS shard USING (outbox_table)
-    WHERE shard.slot_name = slot AND shard.relay <> 'polling'
-      -- An outbox has a slot name by default, also if it never uses a slot.
-      AND (shard.relay <> 'unknown' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = shard.outbox_table)
-           OR EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name AND puballtables)
-           OR NOT EXISTS (SELECT FROM pg_publication WHERE pubname = shard.publication_name))
-    FOR UPDATE OF registered
-  LOOP
-    SELECT greatest(starts, enabled_at) INTO copied_since
-    FROM outbox_home.outbox_copying AS state,
-      outbox_home.outbox_copying_starts(state, (SELECT copy_after FROM outbox_home.outbox_copy_times WHERE outbox_table = entry.outbox_table)) AS starts
-    WHERE is_slot_loss AND slot_name = slot AND starts IS NOT NULL AND relay_cluster = outbox_home.outbox_cluster()
-      AND NOT outbox_home.outbox_has_future_times(state)
-      -- The migration may have been unable to regenerate the write functions.
-      AND EXISTS (
-        SELECT FROM pg_class JOIN pg_proc ON pronamespace = relnamespace AND proname = (relname || '_write')::name
-        WHERE pg_class.oid = entry.outbox_table AND strpos(prosrc, outbox_home.outbox_template_copy_setting(entry.outbox_table)) > 0);
-    direct_writers := CASE WHEN copied_since IS NOT NULL THEN outbox_home.outbox_direct_writers(entry.outbox_table) END;
-    IF direct_writers IS NOT NULL THEN
-      copied_since := NULL;
-    END IF;
-    CONTINUE WHEN copied_since <= outbox_home.outbox_secured_until(slot);
-
-    UPDATE outbox_home.outbox_registry
-    SET possible_gap = concat(reason, ', and events have no safety copies if they were written with INSERT and DELETE, as these roles can: ' || direct_writers),
-        possible_gap_at = noted
-    WHERE outbox_table = entry.outbox_table;
-    INSERT INTO outbox_home.outbox_gap_starts (outbox_table, since)
-    SELECT entry.outbox_table, min(secured) FROM outbox_home.outbox_shards, outbox_home.outbox_secured_until(slot_name) AS secured
-    WHERE outbox_table = entry.outbox_table AND entry.possible_gap IS NULL AND outbox_home.outbox_is_plain_name(entry.publication_name)
-    HAVING count(secured) = count(*) AND count(*) > 0
-    ON CONFLICT DO NOTHING;
-    DELETE FROM outbox_home.outbox_gap_starts WHERE outbox_table = entry.outbox_table AND since > clock_timestamp(); -- of a former clock
-    -- The period includes an earlier gap that has not been cleared.
-    UPDATE outbox_home.outbox_gap_starts
-    SET noted_at = noted,
-        until = greatest(least(copied_since, noted), CASE WHEN noted_at = entry.possible_gap_at THEN until ELSE entry.possible_gap_at END)
-    WHERE outbox_table = entry.outbox_table;
-  END LOOP;
-  UPDATE outbox_home.outbox_copying SET read_from = NULL, copied_lsn = NULL WHERE slot_name = slot AND is_slot_loss;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
-  'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
-
--- Returns the names of the roles that may insert and delete an outbox's rows directly, or NULL if there are none. Such a
--- role can write a transient event without the write functions, and that event gets no safety copy. outbox_record_gap calls
--- this function to decide whether it can rely on the copies.
---
--- A login role counts as having the privileges of every role of which it is a member. This applies even without
--- inheritance, because the login role can use SET ROLE. The exception is a membership that allows neither inheritance nor
--- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
--- role.
---
--- The function also lists every role, including PUBLIC, to which DELETE on the table has been granted, even if that role
--- may not insert. This rule does not apply to the table's owner or to the role outbox_housekeeper.
---
--- A superuser can bypass all of our checks anyway, so being a superuser is not a reason to be listed. A superuser is listed
--- only because of such a grant, or as a member of a role that may insert and delete the rows.
-CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  WITH RECURSIVE acting (login, role) AS (
-    SELECT oid, oid FROM pg_roles WHERE rolcanlogin
-    UNION
-    SELECT login, roleid FROM acting JOIN pg_auth_members AS membership ON member = role
-    -- From PostgreSQL 16 on, the creator of a role is a member that can only administer it.
-    WHERE NOT to_jsonb(membership) @> '{"inherit_option": false, "set_option": false}'),
-  writers (name) AS (
-    SELECT login::regrole::text FROM acting JOIN pg_roles ON pg_roles.oid = role WHERE NOT rolsuper
-    GROUP BY login HAVING bool_or(has_any_column_privilege(role, outbox, 'INSERT')) AND bool_or(has_table_privilege(role, outbox, 'DELETE'))
-    UNION
-    SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_class, aclexplode(relacl)
-    WHERE oid = outbox AND privilege_type = 'DELETE' AND grantee <> relowner AND pg_get_userbyid(grantee) !~ '^outbox_housekeeper(_|$)')
-  SELECT string_agg(name, ', ' ORDER BY name) FROM writers
-$function$;
-
-COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
-  'Private: the roles that can write transient events without the write functions, and so without safety copies. NULL if there is none.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the deadline for a wait that begins at this moment. The setting outbox.recovery_timeout gives the duration, by
--- default 60 seconds. The functions that wait for a slot or for open transactions call it, for example outbox_await_slot.
-CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT clock_timestamp() + coalesce(nullif(current_setting('outbox.recovery_timeout', true), ''), '60s')::interval
-$function$;
-
-COMMENT ON FUNCTION outbox_recovery_deadline() IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the slots of an outbox that recovery should work on. outboxctl recover and the scripts recovery/repair_slot.sql
--- and recovery/retire_slot.sql call this function first. The result has one JSON object for each shard, with the shard's
--- slot name, publication and kind of relay. The result is empty if the outbox is not registered. The settings
--- outbox.slot_name, outbox.publication_name and outbox.shards override the registered values.
---
--- The function fails in three cases, in which it would not be safe to recover a slot:
---
--- 1. The slot and the publication do not belong to the outbox. If recovery read a slot with the wrong publication, the slot
---    would look undecodable or empty.
--- 2. The slot is not a permanent pgoutput slot of this database.
--- 3. The publication includes another outbox that is not registered. Recovery saves only the events of registered outboxes,
---    so the events of the other outbox would be lost. To find the registered outboxes, the function reads outbox_registry
---    in every schema in which the current role owns an installation of Outbox Connect.
---
--- For case 1, a slot and a publication normally belong to the outbox only if they are registered for it. However, an outbox
--- can have left one slot for another, and outbox.slot_name may name the former slot. The function therefore also accepts a
--- slot and a publication that are not registered for the outbox, if all of these conditions hold:
---
--- - The slot exists.
--- - The publication includes the outbox.
--- - The slot is not registered with another publication.
-CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-  base_slot CONSTANT text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), entry.slot_name);
-  base_publication CONSTANT text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), entry.publication_name);
-  shard_count CONSTANT integer := coalesce(nullif(current_setting('outbox.shards', true), '')::integer, entry.shards);
-  registered regclass[] := '{}';
-  home regnamespace;
-  slot text;
-  publication text;
-  refusal text;
-BEGIN
-  IF entry IS NULL THEN
-    RETURN;
-  END IF;
-  FOR home IN
-    SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_recovery_slots' AND proargnames = '{outbox}' AND pg_get_userbyid(proowner) = current_user
-  LOOP
-    EXECUTE format('SELECT $1 || array_agg(outbox_table) FROM %s.outbox_registry', home) INTO registered USING registered;
-  END LOOP;
-
-  FOR shard IN 0 .. shard_count - 1 LOOP
-    slot := outbox_home.outbox_shard_name(base_slot, shard_count, shard);
-    publication := outbox_home.outbox_shard_name(base_publication, shard_count, shard);
-    refusal := CASE
-      -- With a wrong publication, a slot would look undecodable or empty. An outbox can have left a slot, though.
-      WHEN NOT EXISTS (
-             SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot AND publication_name = publication)
-           AND (EXISTS (SELECT FROM outbox_home.outbox_shards WHERE slot_name = slot AND publication_name <> publication)
-                OR NOT outbox_home.outbox_is_published(outbox, publication)
-                OR NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot))
-        THEN format('Outbox %s does not write to slot "%s" and publication "%s".', outbox, slot, publication)
-      WHEN EXISTS (
-        SELECT FROM pg_replication_slots
-        WHERE slot_name = slot AND (database = current_database() AND plugin = 'pgoutput' AND NOT temporary) IS NOT TRUE)
-        THEN format('Slot "%s" is not a permanent pgoutput slot of database %I.', slot, current_database())
-    END;
-    IF refusal IS NOT NULL THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = refusal || ' Nothing was changed.',
-        HINT = 'Check the database. Unset outbox.slot_name, outbox.publication_name and outbox.shards to use the registered values.';
-    END IF;
-
-    SELECT string_agg(class.oid::regclass::text, ', ') INTO refusal
-    FROM pg_class AS class
-    WHERE class.relkind IN ('r', 'p') AND class.oid::regclass <> ALL (registered)
-      AND outbox_home.outbox_is_published(class.oid::regclass, publication) AND outbox_home.outbox_is_outbox(class.oid::regclass);
-    IF refusal IS NOT NULL THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'object_not_in_prerequisite_state',
-        MESSAGE = format('Publication "%s" contains unregistered outboxes, whose events would be lost: %s. Nothing was changed.', publication, refusal),
-        HINT = 'Run all migrations and admin/1_roles.sql in their schemas, or register them with outbox_create.';
-    END IF;
-    RETURN NEXT jsonb_build_object('slot_name', slot, 'publication', publication, 'relay', entry.relay);
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_recovery_slots(regclass) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Sends up to "batch" unpublished rows of an outbox through the slot again, and returns their number. It deletes and
--- reinserts the rows, with the same IDs, so that the slot delivers them as new inserts. outboxctl recover and the script
--- recovery/resend.sql call it repeatedly, until it returns 0.
---
--- If keep_rows is false, all unpublished rows are sent and then deleted, as TRANSIENT events are. If keep_rows is true, the
--- rows stay in the table, as RETAINED events do, and only the rows up to the outbox's "baseline" are sent. The baseline is
--- a value of the column "position", and is stored in the table outbox_marks. The rows above the baseline have already
--- reached the slot.
---
--- The function takes these steps:
--- 1. It fails if keep_rows is false although a polling relay needs the rows to stay in the table. It also fails if
---    recovery/retire_slot.sql has taken the slot out of use.
--- 2. It fails if the outbox has a polling relay and no working slot. Without this check, step 4 would fail, with a hint
---    that tells the operator to create a slot. That hint would be misleading, because a polling relay does not read a slot.
--- 3. It deletes the outbox's entry in outbox_marks if a row above the baseline may not have reached the slot after all (see
---    outbox_discard_stale_marks).
--- 4. It calls outbox_resend_rows, which sends the rows. If keep_rows is true, it first calls outbox_require_sequence_ahead,
---    so that the next batch does not send the same rows again.
--- 5. After the last batch, it calls outbox_prune_flags, if the caller may execute that function. outbox_prune_flags deletes
---    the obsolete entries of outbox_fallback, the table that lists the fallback rows. A fallback row is an event that was
---    left in the outbox table because the slot could not deliver it.
-CREATE FUNCTION outbox_resend(
-  keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
-  slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-  polling_hint CONSTANT text := CASE entry.relay WHEN 'polling' THEN
-    'The polling relay sends unpublished rows by itself. To send published events again, run outboxctl replay.' END;
-  obstacle text;
-  resent integer;
-BEGIN
-  IF NOT keep_rows AND entry.relay IN ('polling', 'switching') THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('outbox_resend: no row was sent, because the relay of %s is "%s", and a polling relay needs the rows.', outbox, entry.relay),
-      HINT = coalesce(polling_hint, 'Pass keep_rows => true, or finish the switch to CDC with outbox_set_relay. The rows are unchanged.');
-  ELSIF entry.retired_after IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('outbox_resend: no row was sent, because the slot of %s has been retired.', outbox),
-      HINT = coalesce(polling_hint, 'Run admin/2_publication.sql and admin/3_slot.sql first. The rows are unchanged.');
-  ELSIF entry.relay = 'polling' AND keep_rows AND batch > 0 THEN
-    -- outbox_resend_rows refuses too, but its hint would create a slot that nothing reads.
-    obstacle := outbox_home.outbox_relay_obstacle(outbox, slot, publication, shards);
-    IF obstacle IS NOT NULL THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'object_not_in_prerequisite_state',
-        MESSAGE = format('outbox_resend: no row was sent, because %s.', obstacle),
-        HINT = polling_hint;
-    END IF;
-  END IF;
-  PERFORM outbox_home.outbox_discard_stale_marks(outbox);
-  IF keep_rows THEN
-    PERFORM outbox_home.outbox_require_sequence_ahead(outbox);
-  END IF;
-  resent := outbox_home.outbox_resend_rows(
-    keep_rows, batch, outbox, coalesce(slot, entry.slot_name::name, 'outbox'),
-    coalesce(publication, entry.publication_name::name, 'outbox'), coalesce(shards, entry.shards, 1));
-  IF resent < batch AND has_function_privilege($name$outbox_home.outbox_prune_flags(regclass)$name$, 'EXECUTE') THEN
-    PERFORM outbox_home.outbox_prune_flags(outbox);
-  END IF;
-  RETURN resent;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
-  'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
-
--- Ensures that a row which outbox_resend sends and keeps is not sent again by the next batch. outbox_resend calls this
--- function if keep_rows is true.
---
--- Each outbox row gets a "position" from the outbox's sequence. The table outbox_marks stores one position as the outbox's
--- baseline. Every row above the baseline has reached the slot, so only the rows up to the baseline are resent. A resent row
--- is reinserted, and so gets a new position from the sequence. If the sequence is too low, the new position is not above
--- the baseline, and the next batch would resend the row again.
---
--- The function handles two cases in which the sequence is too low:
--- - An unpublished row has a position above the sequence's last value. The function fails, with a hint on how to advance
---   the sequence.
--- - No such row exists, but the baseline is above the sequence's last value. This means that the sequence was restarted
---   after the baseline was recorded. The function lowers the baseline to the sequence's last value.
-CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  highest bigint;
-BEGIN
-  PERFORM outbox_home.outbox_check_arguments('outbox_resend'::text, 1, outbox);
-  highest := outbox_home.outbox_highest_position(outbox);
-  IF highest > outbox_home.outbox_last_position(outbox) THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('outbox_resend: no row was sent, because %s has a row at position %s, which is above its sequence.', outbox, highest),
-      HINT = format('Run SELECT setval(%1$L, %2$s) WHERE nextval(%1$L) < %2$s, then resend again.', pg_get_serial_sequence(outbox::text, 'position'), highest);
-  END IF;
-  -- The sequence was restarted after the baseline was taken.
-  UPDATE outbox_home.outbox_marks SET baseline = highest, noted_positions = NULL, noted_lsn = NULL
-  WHERE outbox_table = outbox AND baseline > outbox_home.outbox_last_position(outbox);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
-
--- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number.
--- outbox_resend calls this function, and the comment on outbox_resend describes the arguments. There is no default for
--- keep_rows, so that nobody deletes a history of RETAINED events by accident. The function fails unless the slot works. It
--- skips the events that the relay has stored in outbox_held.
---
--- The function takes these steps:
--- 1. If keep_rows is true, it reads the outbox's baseline from outbox_marks. The slot delivers the rows whose position is
---    above the baseline, so only the rows up to the baseline are resent. The function locks the outbox's entry in
---    outbox_marks. The lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as
---    published.
--- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
---    in the table twice. The INSERT reads the deleted rows from the CTE "kept". The INSERT sorts these rows, and the sort
---    reads all of them before the first one is inserted. The DELETE has therefore finished by then.
--- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
---    published_at already set, as outbox_write does for a TRANSIENT event.
--- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the
---    meantime. If the check fails, the error undoes the whole batch.
-CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
-RETURNS integer
-LANGUAGE plpgsql
-SET enable_seqscan = off
-SET search_path = pg_catalog, outbox_home, pg_temp
-AS $function$
-DECLARE
-  obstacle text;
-  last_kept bigint := 9223372036854775807;
-  columns text;
-  taken bigint;
-  resent_ids uuid[];
-  deleted bigint;
-BEGIN
-  PERFORM outbox_check_arguments('outbox_resend', batch, outbox);
-  IF keep_rows IS NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'invalid_parameter_value',
-      MESSAGE = 'outbox_resend: expected keep_rows to be true or false, found NULL.',
-      HINT = 'True for an outbox whose rows are kept (RETAINED), false for one whose rows are deleted at once (TRANSIENT).';
-  END IF;
-
-  obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
-  IF obstacle IS NULL AND keep_rows THEN
-    -- The slot delivers the rows above the baseline. This lock also blocks outbox_mark_published.
-    IF outbox_baseline(outbox, slot, publication, shards) IS NULL THEN
-      PERFORM outbox_start_marks(outbox, slot, publication, shards);
-    END IF;
-    SELECT mark.baseline INTO STRICT last_kept FROM outbox_marks AS mark
-    WHERE mark.outbox_table OPERATOR(pg_catalog.=) outbox FOR UPDATE;
-  END IF;
-
-  IF obstacle IS NULL THEN
-    SELECT pg_catalog.string_agg(pg_catalog.quote_ident(attribute.attname), ', ' ORDER BY attribute.attnum) INTO columns
-    FROM pg_catalog.pg_attribute AS attribute
-    WHERE attribute.attrelid OPERATOR(pg_catalog.=) outbox AND attribute.attnum > 0 AND NOT attribute.attisdropped
-      AND attribute.attidentity = '' AND attribute.attgenerated = '' AND attribute.attname <> 'published_at'::name;
-    -- The sort reads all of "kept" before the first insert, so no id is there twice. Rows that will be
-    -- deleted again get published_at, as those of outbox_write do.
-    EXECUTE pg_catalog.format(
-      'WITH taken AS (
-         SELECT id FROM %1$s AS event
-         WHERE published_at IS NULL AND position <= $1 %3$s
-         ORDER BY position LIMIT $2
-         FOR UPDATE),
-       kept AS (
-         DELETE FROM %1$s
-         WHERE id = ANY (ARRAY(SELECT id FROM taken)) AND published_at IS NULL AND position <= $1
-         RETURNING *),
-       resent AS (
-         INSERT INTO %1$s (%2$s, published_at)
-         SELECT %2$s, CASE WHEN NOT $3 THEN created_at END FROM kept ORDER BY position
-         RETURNING id)
-       SELECT (SELECT pg_catalog.count(*) FROM taken), pg_catalog.array_agg(id) FROM resent', outbox, columns,
-      CASE WHEN pg_catalog.pg_relation_size('outbox_held') > 0 THEN
-        'AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id AND held.outbox_table OPERATOR(pg_catalog.=) $4 OFFSET 0)' END)
-    INTO taken, resent_ids
-    USING last_kept, batch, keep_rows, outbox;
-    IF taken <> coalesce(pg_catalog.cardinality(resent_ids), 0) THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'triggered_action_exception',
-        MESSAGE = pg_catalog.format('outbox_resend: deleted %s rows of %s, but reinserted %s.',
-                                    taken, outbox, coalesce(pg_catalog.cardinality(resent_ids), 0)),
-        HINT = 'Look for a trigger on the table that skips rows: an event would be lost. Nothing has been changed.';
-    END IF;
-    IF NOT keep_rows THEN
-      EXECUTE pg_catalog.format('DELETE FROM %s WHERE id = ANY ($1) AND published_at = created_at', outbox) USING resent_ids;
-      GET DIAGNOSTICS deleted = ROW_COUNT;
-    END IF;
-    IF deleted <> taken THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'triggered_action_exception',
-        MESSAGE = pg_catalog.format('outbox_resend: sent %s rows of %s, but could delete only %s of them.', taken, outbox, deleted),
-        HINT = 'Look for a trigger on the table that keeps or changes rows. Nothing has been changed.';
-    END IF;
-    -- Large rows take their time, and the slot may have been lost meanwhile.
-    obstacle := outbox_relay_obstacle(outbox, slot, publication, shards);
-  END IF;
-
-  IF obstacle IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = pg_catalog.format('outbox_resend: no row was sent, because %s.', obstacle),
-      HINT = 'Run admin/2_publication.sql and admin/3_slot.sql first. The rows are unchanged.';
-  END IF;
-  RETURN coalesce(pg_catalog.cardinality(resent_ids), 0);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, integer) IS
-  'Private: part of outbox_resend.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. A fallback row is
--- an event that the relay reads from the outbox table instead of the slot. The function does not advance the slot. The
--- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop a slot.
--- "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
---
--- The function takes these steps:
--- 1. The slot may have skipped undelivered events, for example because it was recreated. The function restores those events
---    from their safety copies, which are backups in the table outbox_copies. It does so first because the skipped events
---    are older than those that the slot still holds.
--- 2. The function reads the slot's inserts and logical decoding messages. Every slot receives every message of the
---    database, including those for other slots. The function therefore takes only the messages that OutboxCdcSource would
---    accept from this slot.
--- 3. The function stores each event temporarily in outbox_copies, in the form of a safety copy. These temporary copies have
---    0 in the column "shards", which distinguishes them from the writers' copies.
--- 4. The function calls outbox_restore_shard, which turns the temporary copies into fallback rows.
---
--- Each fallback row has an entry in outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes
--- fallback rows in the order of their flags' LSNs. The function computes each event's LSN in the variable flag_lsn. The
--- value rises from event to event, so the rows are published in commit order. The value also stays below the LSN of the
--- event's commit record.
-CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  outboxes CONSTANT oid[] := ARRAY(SELECT oid FROM outbox_home.outbox_registry JOIN pg_class ON pg_class.oid = outbox_table);
-  -- Rises in commit order, and stays below the commit record of the event.
-  flag_lsn pg_lsn := (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot);
-  change record;
-  outbox regclass;
-  found_event json;
-BEGIN
-  PERFORM outbox_home.outbox_restore_copies(slot, NULL::integer) WHERE outbox_home.outbox_has_copies(slot); -- what the slot has skipped is older
-  FOR change IN SELECT * FROM outbox_home.outbox_read_slot(slot, publication, upto, reader, outboxes) LOOP
-    IF change.prefix IS NULL THEN
-      outbox := change.table_oid;
-      found_event := outbox_home.outbox_event_of_row(outbox, change.column_texts);
-    ELSE
-      -- Every slot sees every message. Take the ones that OutboxCdcSource would accept.
-      SELECT outbox_table INTO outbox
-      FROM outbox_home.outbox_registry
-      JOIN pg_class AS class ON class.oid = outbox_table
-      JOIN pg_namespace AS home ON home.oid = class.relnamespace
-      WHERE change.prefix = concat('outbox.', home.nspname, '.', class.relname);
-      CONTINUE WHEN NOT FOUND OR (change.committed_at <= outbox_home.outbox_cdc_messages_until(slot, publication, change.prefix)) IS NOT TRUE;
-      found_event := outbox_home.outbox_event_of_message(outbox, change.content, change.committed_at);
-      IF found_event IS NULL THEN
-        RAISE WARNING 'Skipped a logical decoding message with prefix "%": it is not an event.', change.prefix;
-      END IF;
-    END IF;
-    CONTINUE WHEN found_event IS NULL;
-    flag_lsn := greatest(flag_lsn + 1, change.change_lsn);
-    INSERT INTO outbox_home.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-    VALUES (outbox, 0, 0, flag_lsn, 0, change.committed_at, (found_event ->> 'id')::uuid, found_event);
-  END LOOP;
-  PERFORM outbox_home.outbox_restore_shard(slot, registered::regclass, 0, 0, flag_lsn + 1, NULL::integer, NULL::pg_lsn) FROM unnest(outboxes) AS registered;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_restore_events(text, text, pg_lsn, name) IS 'Private: part of the files in recovery/.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
--- it has processed. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
--- relay reads from the outbox table instead of the slot. outbox_restore_copies and outbox_restore_events call this
--- function.
---
--- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events is a special case. It
---   reads events from a slot, and stores them as temporary copies that have 0 as both the number of shards and the index.
---   It then passes 0 for both arguments, so that only those temporary copies are restored.
--- - "before" is an LSN. Only the copies with a lower LSN are restored.
--- - "max_rows" limits the call to one batch of at most that many copies. The total size of the batch is limited too, to
---   about max_rows * 2 KB, which limits the WAL that one call writes. If max_rows is NULL, all selected copies are
---   restored.
--- - "flag_lsn" decides when the restored rows are due to be published. Each fallback row has an entry in the table
---   outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change
---   that the slot has at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL,
---   each flag gets the LSN at which the row's copy was written.
--- - "slot" is the slot for which the function records a possible gap if it has to drop a copy. A copy is dropped if a
---   different event has the same ID.
---
--- When a large table of copies is restored in batches, the function stores the LSN at which the next batch starts. This LSN
--- is called the bookmark. Without it, each batch would have to step over the index entries of the copies that earlier
--- batches have deleted.
-CREATE FUNCTION outbox_restore_shard(
-  slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-DECLARE
-  scope CONSTANT text := concat_ws(' ', outbox::oid, of_shards, of_shard);
-  keeps_bookmark CONSTANT boolean :=
-    max_rows IS NOT NULL AND flag_lsn IS NULL AND outbox_home.outbox_needs_bookmarks($name$outbox_home.outbox_copies$name$::regclass);
-  basis text;
-  batch tid[];
-  reached pg_lsn := '0/0';
-  restored bigint := 0;
-BEGIN
-  IF keeps_bookmark THEN
-    basis := outbox_home.outbox_restore_basis(scope, before);
-    reached := reached + coalesce(outbox_home.outbox_bookmark('restored copies'::text, scope, basis, true), 0);
-  END IF;
-  LOOP
-    -- max_rows also limits the bytes, and so the WAL of one call.
-    SELECT array_agg(row_id), coalesce(max(lsn), reached) INTO batch, reached
-    FROM (
-      SELECT row_id, lsn, sum(bytes) OVER (ORDER BY ordinality) - bytes AS bytes_before
-      FROM outbox_home.outbox_next_copies(outbox, of_shards, of_shard, reached, before, least(max_rows, 10000)) WITH ORDINALITY) AS due
-    WHERE max_rows IS NULL OR bytes_before < max_rows * 2048::bigint;
-    EXIT WHEN batch IS NULL;
-    IF outbox_home.outbox_restore_batch(outbox_home.outbox_entry(outbox), batch, flag_lsn) > 0 THEN
-      PERFORM outbox_home.outbox_note_gap(slot, format('recovery dropped events of %s that repeat the ID of another event with different content', outbox));
-    END IF;
-    restored := restored + cardinality(batch);
-    EXIT WHEN max_rows IS NOT NULL;
-  END LOOP;
-
-  IF restored > 0 THEN
-    PERFORM outbox_home.outbox_void_flag_bookmarks(outbox, of_shards, of_shard);
-  END IF;
-  IF keeps_bookmark THEN
-    reached := CASE WHEN restored = 0 THEN least(before, outbox_home.outbox_wal_end()) ELSE reached END;
-    PERFORM outbox_home.outbox_set_bookmark('restored copies'::text, scope, basis, reached - '0/0', false);
-  END IF;
-  RETURN restored;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
-  'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
-
--- Moves a batch of safety copies into the outbox as fallback rows, for outbox_restore_shard. "entry" is the outbox's row in
--- the registry, and "copies" holds the ctid of each copy. If the outbox already has a row with a copy's event ID, no second
--- row is inserted. If that row has different content, it is a different event, and the copy counts as dropped. The result
--- is the number of copies that were dropped because a different event has the same ID.
---
--- Unless the outbox has a polling relay, the function also adds a flag for each unpublished row to outbox_fallback, so that
--- the CDC relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
---
--- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
--- row. Two kinds of column need special handling:
---
--- - A column that is missing from the copy gets its default. The defaults of the other columns are not evaluated, because a
---   default can depend on the writer's session, for example on a setting that the restoring session lacks.
--- - For an hstore column, to_json has stored the value as a nested object, which the type hstore cannot parse. The function
---   therefore appends a second member to the copy, with the same key and the text form of the value. This works because
---   PostgreSQL uses the last of two members that have the same key.
---
--- The function then inserts the rows. The restored rows get negative values in the column "position", so that they come
--- before all rows that writers have left in the table. The function skips an event that is already in the table
--- outbox_held. Such an event is either "held", because the relay cannot send it yet, or "spilled", because outboxctl spill
--- has moved it out of the slot. Inserting the event into the outbox as well would change its place in the order of
--- delivery.
---
--- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
--- error contain the event's data.
-CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
-AS $function$
-DECLARE
-  defaults text;
-  columns text;
-  hstores text;
-  repeats bigint;
-BEGIN
-  -- A default can depend on the writer's session, so it is evaluated only where it is needed.
-  SELECT string_agg(CASE WHEN fill IS NULL THEN 'NULL' ELSE format('CASE WHEN event -> %L IS NULL THEN %s END', attname, fill) END, ', ' ORDER BY attnum),
-         string_agg(quote_ident(attname), ', ' ORDER BY attnum)
-           FILTER (WHERE attgenerated = '' AND attname NOT IN ('payload', 'position', 'published_at')),
-         -- to_json makes an object of an hstore, which that type cannot read. Of two equal keys, the last counts.
-         string_agg(format($sql$|| CASE json_typeof(event -> %1$L) WHEN 'object' THEN concat(',', to_json(%1$L::text), ':', (
-           SELECT to_json(concat(%2$s.hstore(array_agg(key), array_agg(value)))) FROM json_each_text(event -> %1$L))) ELSE '' END$sql$,
-           attname, typnamespace::regnamespace), ' ') FILTER (WHERE typname = 'hstore')
-  INTO defaults, columns, hstores
-  FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum),
-  LATERAL (SELECT CASE
-    WHEN attgenerated <> '' OR attname IN ('headers', 'position') THEN NULL
-    WHEN attidentity <> '' THEN format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname))
-    ELSE pg_get_expr(adbin, adrelid) END) AS own (fill)
-  WHERE attrelid = entry.outbox_table AND attnum > 0 AND NOT attisdropped;
-
-  -- A second row for a held or spilled event would change its place. Negative positions put the rows before all that writers have left in the table.
-  EXECUTE format($restore$
-    WITH taken AS (DELETE FROM %2$s WHERE ctid = ANY ($2) RETURNING lsn, tiebreaker, event_id AS id, event),
-    numbered AS (
-      SELECT *, row_number() OVER (PARTITION BY id ORDER BY lsn, tiebreaker) = 1 AS is_first FROM taken
-      WHERE NOT EXISTS (SELECT FROM %6$s AS held WHERE held.event_id = taken.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)),
-    existing AS (
-      SELECT id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at FROM %1$s
-      WHERE id = ANY (ARRAY(SELECT id FROM taken))),
-    inserted AS (
-      INSERT INTO %1$s (%4$s, payload, position) OVERRIDING SYSTEM VALUE
-      SELECT %4$s, coalesce(payload, 'null'), outbox_position
-      FROM (
-        SELECT (restored).*, number + $5 AS outbox_position
-        FROM (
-          SELECT json_populate_record(ROW(%5$s)::%1$s, %7$s) AS restored, row_number() OVER (ORDER BY lsn, tiebreaker) AS number
-          FROM numbered WHERE is_first AND id NOT IN (SELECT id FROM existing) OFFSET 0) AS parsed) AS restored
-      RETURNING id, position, aggregate_type, aggregate_id, event_type, payload, headers, published_at),
-    stored AS (SELECT *, false AS existed FROM inserted UNION ALL SELECT *, true FROM existing),
-    flagged AS (
-      INSERT INTO %3$s (outbox_table, lsn, position, id, shard_hash, system_identifier, retained)
-      SELECT $1, coalesce($3, lsn), position, id, hashtextextended(aggregate_id, 0) & 9223372036854775807,
-             (SELECT system_identifier FROM pg_control_system()), existed
-      FROM stored JOIN numbered USING (id) WHERE $4 AND is_first AND published_at IS NULL
-      ON CONFLICT DO NOTHING)
-    SELECT count(*) FROM numbered LEFT JOIN stored USING (id)
-    WHERE CASE WHEN is_first AND NOT existed THEN false
-      ELSE (event ->> 'aggregate_type', event ->> 'aggregate_id', event ->> 'event_type', (event -> 'payload')::jsonb, (event -> 'headers')::jsonb)
-        IS DISTINCT FROM (aggregate_type, aggregate_id, event_type, payload, headers) END$restore$,
-    entry.outbox_table, $name$outbox_home.outbox_copies$name$, $name$outbox_home.outbox_fallback$name$, columns, defaults, $name$outbox_home.outbox_held$name$,
-    coalesce('(left(event::text, -1) ' || hstores || $sql$ || '}')::json$sql$, 'event'))
-  INTO repeats USING entry.outbox_table, copies, flag_lsn, entry.relay <> 'polling', outbox_home.outbox_last_restored_position(entry.outbox_table);
-  RETURN repeats;
-EXCEPTION WHEN integrity_constraint_violation OR data_exception OR syntax_error OR undefined_object THEN -- their details contain the event
-  RAISE EXCEPTION USING
-    ERRCODE = SQLSTATE,
-    MESSAGE = format('Cannot restore an undelivered event, because %s does not accept it: %s. No event is lost.',
-                     entry.outbox_table, CASE WHEN starts_with(SQLSTATE, '23') OR SQLSTATE = '42704' THEN SQLERRM ELSE 'a value does not fit its column' END),
-    HINT = 'Drop or relax that constraint, default or column until the restored events are delivered, and repeat this step.';
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
-  'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
-
--- Returns the position after which outbox_restore_batch numbers the next restored rows. Restored rows have negative
--- positions, so the result is the highest negative position of an unpublished row, or -2^62 if there is no such row.
-CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
-AS $function$
-DECLARE
-  last_position bigint;
-BEGIN
-  EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position < 0 ORDER BY position DESC LIMIT 1', outbox) INTO last_position;
-  RETURN coalesce(last_position, -4611686018427387904);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
-
--- Returns a text from which outbox_restore_shard can tell whether its bookmark is still safe to use. The bookmark is the
--- LSN at which the next batch of copies starts. The returned text is called the basis, and is stored with the bookmark. If
--- the current basis differs from the stored one, the bookmark is ignored. "scope" identifies the outbox and the shard, and
--- "before" is the LSN below which copies are restored.
---
--- Without the basis, a copy that commits late could be missed:
--- 1. A writer's transaction stores a copy, and is still open when the first batch is restored.
--- 2. The batches do not see the uncommitted copy, and move the bookmark past its LSN.
--- 3. The transaction commits. Its copy lies below the bookmark, where no later batch would look.
---
--- To prevent this, the basis includes whether all transactions that were open at the first batch have ended. When the last
--- of them ends, the basis changes. The next batch then ignores the bookmark, starts from the beginning, and finds the copy.
-CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  first_pass CONSTANT numeric := coalesce(
-    outbox_home.outbox_bookmark('first restore'::text, scope, before::text, true), pg_current_xact_id()::text::numeric);
-BEGIN
-  PERFORM outbox_home.outbox_set_bookmark('first restore'::text, scope, before::text, first_pass, false);
-  RETURN concat_ws(' ', before, pg_snapshot_xmin(pg_current_snapshot())::text::numeric >= first_pass);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_restore_basis(text, pg_lsn) IS 'Private: part of outbox_restore_shard.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
--- fallback rows. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
--- relay reads from the outbox table instead of the slot.
---
--- The function also deletes the slot's entries in outbox_marks, from which the housekeeping function outbox_mark_published
--- decides which outbox rows the relay has read from the slot. The result is true if there was anything to record, restore
--- or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of shards.
---
--- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
--- must also call this function first, and must commit that call before creating the slot. The order matters because
--- restoring a copy inserts a row into the outbox. If the new slot already existed, it would have to retain the WAL of these
--- inserts. Each restored event would also be delivered twice: as a fallback row, and through the slot.
-CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  gone text;
-  was_known boolean := outbox_home.outbox_note_slot_gone(slot, shards);
-BEGIN
-  -- Before a new slot exists, which would deliver the restored rows again and have to retain their WAL.
-  FOR gone IN SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard LOOP
-    IF outbox_home.outbox_has_copies(gone) THEN
-      PERFORM outbox_home.outbox_restore_copies(gone, NULL::integer);
-      was_known := true;
-    END IF;
-  END LOOP;
-  RETURN was_known;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_slot_gone(name, integer) IS
-  'For a missing or invalidated slot, restores the safety copies and discards what outbox_mark_published has recorded. Returns whether there was anything. If you create a slot without admin/3_slot.sql, call it and commit beforehand.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records that a slot has been created, and which rows of each outbox precede the slot. The script admin/3_slot.sql calls
--- this function right after creating a slot, and so must an administrator who creates a slot by hand.
---
--- Housekeeping sets published_at in a retained row once the slot has advanced past that row. That would be wrong for a row
--- that was written before the slot was created, because the slot never delivers such a row. For each outbox, this function
--- therefore stores in outbox_marks which rows precede the slot. This information is called the outbox's "marks". Marks are
--- valid only for the server, slot, publication and number of shards for which they were recorded. The function returns the
--- number of outboxes for which it has recorded marks.
---
--- "slot" and "publication" are the names without the shard's suffix, and "shards" is the number of shards. Pass true as
--- "only_without_marks" to call the function for a slot that is not new. The function then records marks only for the
--- outboxes that have no valid marks, such as an outbox that was added to the publication later.
---
--- The function takes these steps:
--- 1. It records that the slot can be decoded with the publication, if that is certain (see outbox_prove_slot).
--- 2. It calls outbox_end_retirement (see below), so that writers use the new slot if an earlier one was taken out of use.
---    That call updates outbox_registry, and must come before any change to outbox_marks. A connector also locks
---    outbox_registry before outbox_marks, so the opposite order could deadlock.
--- 3. It restores the remaining safety copies, which are copies of events that writers store in case the slot is lost. The
---    recovery of a lost slot has already restored the committed copies. But a transaction that was open while the slot was
---    missing may have committed more copies since then.
--- 4. If the slot is a replacement for one that the connector OutboxCdcSource has read under the same name, the function
---    records the LSN at which the new slot begins. When the connector starts, that LSN shows whether the slot has been
---    recreated or advanced in the meantime.
--- 5. It records the marks of each outbox in the publication. It skips an outbox whose number of shards is being changed.
---    That outbox already has marks for the old set of shards. The slots of the old set are still being read, so those marks
---    must stay. outbox_change_shards takes over those marks when it switches the outbox to the new set.
-CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  outbox regclass;
-  obstacle text;
-  outboxes integer := 0;
-BEGIN
-  PERFORM outbox_home.outbox_prove_slot(
-    outbox_home.outbox_shard_name(slot::text, shards, shard), outbox_home.outbox_shard_name(publication::text, shards, shard),
-    NOT only_without_marks)
-  FROM generate_series(0, shards - 1) AS shard;
-  -- Before outbox_marks, which is the order in which a connector locks them.
-  PERFORM outbox_home.outbox_end_retirement(slot::text, shards);
-  -- The copies of transactions that were open while the slot was missing.
-  PERFORM outbox_home.outbox_restore_copies(made, NULL::integer)
-  FROM generate_series(0, shards - 1) AS shard, outbox_home.outbox_shard_name(slot::text, shards, shard) AS made WHERE outbox_home.outbox_has_copies(made);
-  -- Records where a replacement begins, so that its connector notices if it is recreated or advanced in the meantime.
-  UPDATE outbox_home.outbox_slots AS known SET relay_lsn = s.confirmed_flush_lsn
-  FROM generate_series(0, shards - 1) AS shard JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
-  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND outbox_home.outbox_awaits_connector(known.slot_name);
-
-  FOR outbox IN
-    SELECT class.oid
-    FROM pg_publication_tables AS published
-    JOIN pg_namespace AS home ON home.nspname = published.schemaname
-    JOIN pg_class AS class ON class.relnamespace = home.oid AND class.relname = published.tablename
-    WHERE published.pubname = outbox_home.outbox_shard_name(publication::text, shards, 0)
-      AND outbox_home.outbox_is_outbox(class.oid::regclass) AND pg_has_role(class.relowner, 'USAGE')
-  LOOP
-    CONTINUE WHEN only_without_marks AND outbox_home.outbox_baseline(outbox, slot, publication, shards) IS NOT NULL;
-    -- Another set of shards is still being read. outbox_change_shards takes over its marks.
-    CONTINUE WHEN EXISTS (
-      SELECT FROM outbox_home.outbox_marks AS mark
-      WHERE mark.outbox_table = outbox AND mark.slot_name = slot AND mark.shards <> outbox_slot_made.shards);
-    obstacle := outbox_home.outbox_relay_obstacle(outbox, slot, publication, shards);
-    CONTINUE WHEN only_without_marks AND obstacle IS NOT NULL;
-    IF obstacle IS NOT NULL THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'object_not_in_prerequisite_state',
-        MESSAGE = format('outbox_slot_made: expected a slot that a relay can read, but %s.', obstacle),
-        HINT = 'Run admin/3_slot.sql, which creates the slot and then calls this function.';
-    END IF;
-    PERFORM outbox_home.outbox_start_marks(outbox, slot, publication, shards);
-    outboxes := outboxes + 1;
-  END LOOP;
-  RETURN outboxes;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
-  'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
-
--- Lets writers rely on a slot again after it was retired. The script recovery/retire_slot.sql retires a slot: it sets
--- outbox_registry.retired_after, so that writers leave every event in the outbox table, and it drops the slot.
--- outbox_slot_made calls this function once a new slot exists. For each outbox whose slots work, the function clears
--- retired_after and regenerates the write functions.
---
--- If no outbox of the slot has retired_after set, the function returns before it takes the advisory lock. Taking the lock
--- needlessly could deadlock with a connector that is registering several outboxes.
-CREATE FUNCTION outbox_end_retirement(slot text, shard_count integer) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  outbox regclass;
-BEGIN
-  -- Taking the lock needlessly could deadlock with a connector that is registering several outboxes.
-  IF NOT EXISTS (SELECT FROM outbox_home.outbox_registry WHERE retired_after IS NOT NULL AND slot_name = slot) THEN
-    RETURN;
-  END IF;
-  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
-  FOR outbox IN
-    UPDATE outbox_home.outbox_registry SET retired_after = NULL, publication_entry = NULL
-    WHERE retired_after IS NOT NULL AND slot_name = slot AND shards = shard_count
-      AND outbox_home.outbox_relay_obstacle(outbox_table, NULL::name, NULL::name, NULL::integer) IS NULL
-    RETURNING outbox_table
-  LOOP
-    PERFORM outbox_home.outbox_regenerate(outbox);
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
-  'Private: lets writers rely on a slot again after recovery/retire_slot.sql.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Fails unless "batch" is at least 1 and "outbox" is an outbox table. The housekeeping functions and other public functions
 -- call it to validate the arguments that a user has given them.
 --
@@ -13979,7 +9099,7 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Creates an outbox table with its write functions, adds it to outbox_registry, and returns the table. For an outbox that
 -- is already registered, it changes the slot, the publication or the number of shards. Administrators call it, as do
--- functions such as outbox_create_partitioned and outbox_change_shards. It does not create the slot or the publication.
+-- functions such as outbox_create_partitioned. It does not create the slot or the publication.
 --
 -- 1. It takes an advisory lock. Without the lock, two concurrent calls would both find no table, and both would try to
 --    create it.
@@ -13989,14 +9109,8 @@ EXECUTE pg_catalog.replace($source$
 -- 4. It inserts or updates the registry's row.
 -- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
 --
--- A connector records in the registry whether it reads logical decoding messages. After a change of the slot, the
--- publication or the number of shards, no connector has registered for the new values yet. It is then unknown whether such
--- messages will be read. Step 4 therefore also makes these changes to the registry's row:
---
--- - If "relay" is "cdc", it becomes "unknown".
--- - messages_until becomes a time at most one day ahead. The write functions write logical decoding messages only while
---   that column is infinity, so they stop writing them. Open transactions can still commit messages, and the relay accepts
---   the messages that are committed up to the stored time.
+-- After a change of the slot, the publication or the number of shards, the pending rows come from the table, so no event
+-- stays behind in the former slot. Held events belong to their slot, however, so the function refuses while there are any.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -14024,12 +9138,20 @@ BEGIN
     INSERT INTO outbox_home.outbox_registry (outbox_table, slot_name, publication_name, shards)
     VALUES (outbox, slot_name, publication_name, shards);
   ELSIF (slot_name, publication_name, shards) <> (registered.slot_name, registered.publication_name, registered.shards) THEN
-    -- The connector of the new slot has not said yet whether it reads messages.
+    IF (slot_name, shards) <> (registered.slot_name, registered.shards) AND EXISTS (
+      SELECT FROM outbox_home.outbox_held AS held JOIN outbox_home.outbox_shards AS shard USING (outbox_table, slot_name)
+      WHERE outbox_table = outbox)
+    THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('%s has held events, which the connector of another slot would not send. Nothing was changed.', outbox),
+        HINT = 'Let the connector deliver them, and retry or discard parked ones (docs/operations/undeliverable-events.md).';
+    END IF;
     UPDATE outbox_home.outbox_registry AS entry
-    SET slot_name = slot_name, publication_name = publication_name, shards = shards, publication_entry = NULL,
-        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now(),
-        messages_until = least(entry.messages_until, now() + interval '1 day')
+    SET slot_name = slot_name, publication_name = publication_name, shards = shards,
+        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
     WHERE entry.outbox_table = outbox;
+    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
   IF registered IS NULL THEN
@@ -14040,7 +9162,7 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
-  'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
+  'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It refuses to change the slot or the shards while events are held.';
 
 -- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
 -- outbox_create calls it.
@@ -14219,41 +9341,29 @@ COMMENT ON FUNCTION outbox_is_outbox(regclass) IS 'Part of the housekeeping func
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records which kind of relay publishes an outbox's events, and regenerates the write functions so that they store events
--- in a form that this relay can read. A relay calls this function when it registers, and an operator calls it to switch
--- between CDC and polling.
+-- Records which kind of relay publishes an outbox's events, and regenerates the write functions. A relay calls this
+-- function when it registers, and an operator calls it to finish a switch between CDC and polling.
 --
 -- "relay" is one of these values:
 -- - cdc: the connector OutboxCdcSource reads the outbox.
 -- - polling: a polling relay reads the outbox.
--- - switching: the outbox is moving from one kind of relay to the other. The registration of a relay never ends this state.
---   Only an operator ends it, by calling this function with another value.
--- - unknown: no relay has registered, or Debezium's PostgresConnector reads the outbox.
+-- - switching: relays of both kinds have registered. Whichever of them runs delivers the events. Only an operator ends
+--   this state, by calling this function with another value.
+-- - unknown: no relay has registered.
 --
--- "messages" is true if the relay reads logical decoding messages. NULL keeps the current setting if the kind of relay
--- stays the same, and means false if the kind changes.
+-- The function refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
+-- OutboxCdcSource sends those events.
 --
--- The function takes three steps:
---
--- 1. It refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
---    OutboxCdcSource sends those events.
--- 2. It updates the registry, and regenerates the write functions. Suppose that the old write functions wrote logical
---    decoding messages, and the new ones do not. Open transactions can still commit messages that the old functions wrote.
---    This function therefore stores a deadline in the registry's column messages_until, which lets the relay accept
---    messages for up to one more day.
--- 3. It cleans up each of this outbox's slots that OutboxCdcSource has left. The connector counts as having left a slot if
---    every outbox of the slot has the relay "polling" or "unknown". For such a slot, the function makes writers stop
---    storing safety copies, which preserve events in case the slot is lost. The function also deletes the connector's
---    records of the slot, which are its heartbeats and its values in outbox_slots. Old heartbeats would make the slot look
---    stalled. The values in outbox_slots include the connector's last confirmed LSN. If the slot later advanced beyond that
---    LSN, it would look as if the slot had skipped WAL.
-CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
+-- The polling relay marks rows that the slot still has. A change from or to polling therefore deletes the baselines, so
+-- that the connector does not send those rows again. The function also forgets the heartbeats of each slot that
+-- OutboxCdcSource has left, because they would make the slot look stalled.
+CREATE FUNCTION outbox_set_relay(relay text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 #variable_conflict use_variable
 DECLARE
-  previous outbox_home.outbox_registry;
+  previous text;
   abandoned text[];
 BEGIN
   PERFORM outbox_home.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
@@ -14261,44 +9371,36 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = format('outbox_set_relay: expected cdc, polling, switching or unknown, found %L.', relay),
-      HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
+      HINT = 'cdc is OutboxCdcSource.';
   END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
-  previous := outbox_home.outbox_entry(outbox);
-  IF previous.relay <> 'polling' AND (relay = 'polling' OR relay = 'switching' AND previous.relay = 'cdc' AND previous.retired_after IS NOT NULL)
-     AND EXISTS (SELECT FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox) THEN
+  previous := (outbox_home.outbox_entry(outbox)).relay;
+  IF previous <> 'polling' AND relay = 'polling' AND EXISTS (SELECT FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox) THEN
     RAISE EXCEPTION USING
       ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('%s has held or spilled events, which the polling relay would never send. Its relay was not changed.', outbox),
-      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones. If its slot is retired, run outboxctl recover first.';
+      MESSAGE = format('%s has held events, which the polling relay would never send. Its relay was not changed.', outbox),
+      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones.';
   END IF;
   UPDATE outbox_home.outbox_registry AS entry
   SET relay = relay,
       relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
-      publication_entry = CASE WHEN relay IN ('cdc', 'switching') THEN entry.publication_entry END,
-      binary_payloads = entry.binary_payloads AND relay <> 'unknown',
-      -- Open transactions can still commit messages after the function has changed.
-      messages_until = CASE
-        WHEN messages THEN 'infinity'
-        WHEN messages IS NULL AND entry.relay = relay THEN entry.messages_until
-        ELSE least(entry.messages_until, now() + interval '1 day') END
+      binary_payloads = entry.binary_payloads AND relay <> 'unknown'
   WHERE entry.outbox_table = outbox;
   PERFORM outbox_home.outbox_regenerate(outbox);
-
-  -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
+  IF previous <> relay AND ARRAY[previous, relay] && '{polling, switching}' THEN
+    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
+  END IF;
   abandoned := ARRAY(
     SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
-    WHERE known.relay_cluster IS NOT NULL OR known.relay_lsn IS NOT NULL
     GROUP BY shard.slot_name
     HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
-  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;
-  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
+  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL WHERE slot_name = ANY (abandoned);
   DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = ANY (abandoned);
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
-  'Declares the relay of an outbox and regenerates its write functions. With `polling` or `switching`, every event stays in the table. `messages => true` declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends `switching`.';
+COMMENT ON FUNCTION outbox_set_relay(text, regclass) IS
+  'Declares the relay of an outbox and regenerates its write functions. With `polling`, every row stays and is marked as published. The connectors of this project register themselves, but only this call ends `switching`.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -14463,28 +9565,6 @@ COMMENT ON FUNCTION outbox_replay_cancel(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Fails if an outbox's retained events cannot be replayed (published again) now. The error contains the reason that the
--- function outbox_replay_obstacle returns. outbox_replay_start and outbox_replay_step call this check.
-CREATE FUNCTION outbox_replay_check(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  obstacle CONSTANT text := outbox_home.outbox_replay_obstacle(outbox);
-BEGIN
-  IF obstacle IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('Cannot replay events of %s, because %s.', outbox, obstacle),
-      HINT = 'Repair the relay first. The view outbox_status shows the problem.';
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_replay_check(regclass) IS 'Private: raises outbox_replay_obstacle as an error.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. outbox_replay_step and
 -- outbox_note_unmarked call this function for the events that they replay. To replay an event means to publish it again.
 --
@@ -14533,10 +9613,8 @@ EXECUTE pg_catalog.replace($source$
 -- is false if the event is so large that the outbox's size limit leaves no room for those headers.
 --
 -- The function leaves out these rows:
--- - Rows that the relay has yet to send from the table. Under polling, these are all unpublished rows. Under CDC, they are
---   the fallback rows, which are listed in outbox_fallback because the relay cannot rely on the slot to deliver them.
--- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
---   row. Such a copy has the header __outbox.eventId.
+-- - Pending rows, which the relay has yet to send.
+-- - Copies that an earlier replay has made. Such a copy has the header __outbox.eventId.
 -- - Events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
@@ -14552,56 +9630,28 @@ BEGIN
      WHERE ($1 IS NULL OR id = ANY ($1)) AND ($2 IS NULL OR aggregate_type = $2) AND ($3 IS NULL OR aggregate_id = $3)
        AND ($4 IS NULL OR event_type = $4) AND ($5 IS NULL OR created_at >= $5) AND ($6 IS NULL OR created_at < $6)
        AND NOT headers ? ''__outbox.eventId''
-       AND (published_at IS NOT NULL OR $7 AND NOT EXISTS (
-         SELECT FROM %s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($8, event.position, event.id)))
-       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($8, event.id)))',
-    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_fallback$name$, $name$outbox_home.outbox_discarded$name$)
-  USING ids, aggregate_type, aggregate_id, event_type, since, until, (outbox_home.outbox_entry(outbox)).relay <> 'polling', outbox;
+       AND published_at IS NOT NULL
+       AND ($1 IS NOT NULL OR NOT EXISTS (SELECT FROM %s AS discarded WHERE (discarded.outbox_table, discarded.id) = ($7, event.id)))',
+    $name$outbox_home.outbox_replay_fits$name$, outbox, $name$outbox_home.outbox_discarded$name$)
+  USING ids, aggregate_type, aggregate_id, event_type, since, until, outbox;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass) IS
-  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits fallback rows, under polling all unpublished rows, and discarded events unless `ids` names them.';
+  'Lists the retained events that outbox_replay_start would queue. NULL matches everything; `since` is inclusive and `until` exclusive. It omits pending rows, and discarded events unless `ids` names them.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns whether an event is small enough for a replay, which publishes the event again with additional headers such as
 -- outboxReplayId. The outbox table's constraint outbox_key_and_headers_size limits the total size of the aggregate ID, the
 -- event type and the headers. This function applies a lower limit to that size, to leave room for the additional headers.
--- outbox_replay_events and outbox_replay_through_slot call this function.
+-- outbox_replay_events calls this function.
 CREATE FUNCTION outbox_replay_fits(aggregate_id text, event_type text, headers jsonb) RETURNS boolean
 LANGUAGE sql STABLE
 RETURN pg_catalog.octet_length(aggregate_id) + pg_catalog.octet_length(event_type) + pg_catalog.octet_length(headers::text) <= 64000;
 
 COMMENT ON FUNCTION outbox_replay_fits(text, text, jsonb) IS
   'Private: whether an event has room for the replay headers.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the reason why an outbox's retained events cannot be replayed (published again) now, or NULL if they can. The
--- text is worded to follow "because". The replay functions and "outboxctl replay" call it.
---
--- A polled outbox can always be replayed. Under CDC, the replayed events pass through the slot, so the slot must work and
--- must not have been retired (given up on purpose).
-CREATE FUNCTION outbox_replay_obstacle(outbox regclass DEFAULT 'outbox') RETURNS text
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-BEGIN
-  RETURN CASE
-    WHEN entry.relay IS NULL THEN 'it is not a registered outbox'
-    WHEN entry.relay = 'polling' THEN NULL
-    WHEN entry.relay = 'switching' THEN 'it is switching between relays'
-    WHEN entry.retired_after IS NOT NULL THEN 'its slot has been retired'
-    ELSE outbox_home.outbox_relay_obstacle(outbox, NULL::name, NULL::name, NULL::integer)
-  END;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_replay_obstacle(regclass) IS
-  'Returns why events of an outbox cannot be replayed now, or NULL.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -14628,7 +9678,12 @@ DECLARE
   queued bigint;
   too_large text;
 BEGIN
-  PERFORM outbox_home.outbox_replay_check(outbox);
+  IF outbox_home.outbox_entry(outbox) IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('Cannot replay events of %s, because it is not a registered outbox.', outbox),
+      HINT = 'outbox_status lists the registered ones.';
+  END IF;
   IF for_consumer !~ '^\S(.*\S)?$' OR length(for_consumer) > 200 THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
@@ -14653,7 +9708,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'program_limit_exceeded',
       MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
-      HINT = 'Leave it out of the selection, and set its published_at to NULL to send it without them.';
+      HINT = 'Leave it out of the selection, or shorten its headers.';
   END IF;
   UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
   RETURN replay;
@@ -14673,11 +9728,9 @@ EXECUTE pg_catalog.replace($source$
 -- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
 --    publish them.
--- 3. It hands the events to the relay, by inserting them into the outbox again. Each event gets the header outboxReplayId.
+-- 3. It hands the events to the relay, by inserting copies of them. Each event gets the header outboxReplayId.
 --    If the replay is for one consumer, each event also gets the header outboxReplayFor.
--- 4. It checks that a replay is still possible, and fails if it is not. The check comes after step 3, because the slot can
---    be lost while that step inserts large rows.
--- 5. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
+-- 4. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -14706,14 +9759,7 @@ BEGIN
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
   added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
-  -- A relay that heals would take a reinserted row for one that it has already read from the table.
-  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' OR current_setting('outbox.test_healing', true) = 'on' THEN
-    handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
-  ELSE
-    handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);
-  END IF;
-  -- Afterwards, because the slot can be lost while large rows are written.
-  PERFORM outbox_home.outbox_replay_check(outbox);
+  handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
 
   UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
   UPDATE outbox_home.outbox_replays SET state = 'completed', ended_at = clock_timestamp()
@@ -14725,13 +9771,12 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Replays rows for the polling relay by inserting unpublished copies of them, and returns the number of copies.
+-- Replays rows by inserting pending copies of them, and returns the number of copies.
 -- outbox_replay_step calls it. "ids" and "times" hold the ID and the created_at of each row, and "added" holds the headers
 -- to add.
 --
--- A replay for the CDC relay needs no copies. In one transaction, it deletes the rows, reinserts them with the added
--- headers, and restores their original headers. The CDC relay then reads the inserts from the WAL. That method would not
--- work for the polling relay, which reads only committed rows and would see no change.
+-- The CDC relay deletes a copy after its delivery, and the polling relay marks it. Reinserting the original row instead
+-- would not work, because the acknowledgment of its first delivery could settle it.
 --
 -- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
 -- counter. Such consecutive IDs are cheaper to generate and to index than random IDs.
@@ -14755,90 +9800,23 @@ DECLARE
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
-    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at');
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient');
   -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
   EXECUTE format(
-    $sql$INSERT INTO %1$s (%2$s, id, headers)
-     SELECT %2$s, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
+    $sql$INSERT INTO %1$s (%2$s, transient, id, headers)
+     SELECT %2$s, $5, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
             jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
               '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
      FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
      ORDER BY outbox_number$sql$, outbox, columns)
-  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28);
+  USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28), nullif((outbox_home.outbox_entry(outbox)).relay <> 'polling', false);
   GET DIAGNOSTICS copied = ROW_COUNT;
   RETURN copied;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with time zone[], jsonb) IS
-  'Private: replays rows under polling.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Makes the CDC relay publish the given outbox rows again, which is called a replay. Returns the number of rows.
--- outbox_replay_step and outbox_replay_unmarked call it. "ids" and "times" hold the ID and the created_at of each row.
--- "added" holds the headers that mark an event as replayed, such as outboxReplayId.
---
--- The relay publishes only the inserts that it reads from the slot, so each row has to be inserted again:
--- 1. One statement deletes the rows, and reinserts them with the added headers. The INSERT sorts the deleted rows by
---    "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted.
--- 2. An UPDATE gives the rows their original headers back. The relay still publishes the added headers, because it reads
---    the insert from the WAL. The function fails if the UPDATE does not find every row.
---
--- The outbox limits the size of a row's headers. If a row has no room for the added headers (see outbox_replay_fits), step
--- 1 reinserts that row with its original headers only.
---
--- The rows end up as they were, so other transactions see no change. The relay reads ordinary inserts with the original
--- event IDs, so the replay works with every version of the connector.
-CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_hashjoin = off
-SET enable_mergejoin = off
-SET jit = off
-AS $function$
-DECLARE
-  blocker CONSTANT name := (SELECT min(conname) FROM pg_constraint WHERE confrelid = outbox);
-  columns text;
-  own_headers jsonb[];
-  restored integer;
-BEGIN
-  IF blocker IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'dependent_objects_still_exist',
-      MESSAGE = format('Cannot replay rows of %s, because foreign key %I references it.', outbox, blocker),
-      HINT = 'Under CDC, a replay deletes and reinserts each row. Drop the foreign key.';
-  END IF;
-  SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
-  WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attname <> 'headers';
-
-  -- The sort reads all deleted rows before the first insert.
-  EXECUTE format(
-    'WITH taken AS (
-       DELETE FROM %1$s AS event USING unnest($1, $2) AS given (id, created_at)
-       WHERE event.id = given.id AND event.created_at = given.created_at RETURNING event.*),
-     sent AS (
-       INSERT INTO %1$s (%2$s, headers) OVERRIDING SYSTEM VALUE
-       SELECT %2$s, CASE WHEN %3$s(aggregate_id, event_type, headers) THEN headers - ''outboxReplayFor'' || $3 ELSE headers END
-       FROM taken ORDER BY position)
-     SELECT array_agg(id), array_agg(created_at), array_agg(headers) FROM taken',
-    outbox, columns, $name$outbox_home.outbox_replay_fits$name$)
-  INTO ids, times, own_headers USING ids, times, added;
-  EXECUTE format(
-    'UPDATE %s AS event SET headers = given.headers FROM unnest($1, $2, $3) AS given (id, created_at, headers)
-     WHERE event.id = given.id AND event.created_at = given.created_at', outbox)
-  USING ids, times, own_headers;
-  GET DIAGNOSTICS restored = ROW_COUNT;
-  IF restored <> cardinality(ids) THEN
-    PERFORM outbox_home.outbox_refuse_trigger(outbox::text, cardinality(ids)::bigint, restored::bigint);
-  END IF;
-  RETURN restored;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_replay_through_slot(regclass, uuid[], timestamp with time zone[], jsonb) IS
-  'Private: replays rows under CDC.';
+  'Private: replays rows by inserting copies of them.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -14847,19 +9825,7 @@ EXECUTE pg_catalog.replace($source$
 -- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
 -- nothing to do.
 --
--- If the slot works, the function deletes and reinserts the rows, so that the relay reads them from the slot again.
--- Afterwards, each row has to be marked, which means that its published_at is set again. Who marks a row depends on the
--- outbox's baseline. The baseline is a value of the column "position", which outbox_baseline returns.
--- - A row above the baseline was written after the slot was created. The housekeeping function outbox_mark_published marks
---   the row once the slot has confirmed this commit.
--- - A row at or below the baseline may be older than the slot, so outbox_mark_published never marks it. This function
---   therefore marks the row itself.
---
--- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
--- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
---   function then leaves the rows as they are.
--- - With any other kind, the function turns the rows into fallback rows, which the CDC relay reads from the outbox table
---   instead of from the slot.
+-- The CDC relay would not notice such a row, so the function inserts a copy of it, and marks the row again.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -14868,376 +9834,27 @@ SET jit = off
 AS $function$
 DECLARE
   outbox CONSTANT regclass := NEW.outbox_table;
-  entry outbox_home.outbox_registry;
-  positions bigint[];
   ids uuid[];
   times timestamptz[];
-  aggregate_ids text[];
 BEGIN
   -- The first call of a transaction takes all rows.
   IF NOT EXISTS (SELECT FROM outbox_home.outbox_unmarked WHERE outbox_table = outbox AND position = NEW.position AND id = NEW.id) THEN
     RETURN NULL;
   END IF;
-  entry := outbox_home.outbox_entry(outbox);
   EXECUTE format(
     'WITH noted AS (DELETE FROM %s WHERE outbox_table = $1 RETURNING *)
-     SELECT array_agg(position) AS positions, array_agg(id) AS ids, array_agg(created_at) AS times, array_agg(aggregate_id) AS aggregate_ids
+     SELECT array_agg(id ORDER BY position) AS ids, array_agg(created_at ORDER BY position) AS times
      FROM noted, LATERAL (
-       SELECT aggregate_id, published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
+       SELECT published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
-  INTO positions, ids, times, aggregate_ids USING outbox;
-
-  IF current_setting('outbox.test_healing', true) = 'on' THEN
-    -- A relay that heals would take a reinserted row for one that it has already read from the table.
-    PERFORM outbox_home.outbox_replay_as_copies(
-      outbox, array_agg(id ORDER BY position), array_agg(created_at ORDER BY position),
-      jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()))
-    FROM unnest(positions, ids, times) AS given (position, id, created_at);
-    EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING ids;
-  ELSIF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
-    PERFORM outbox_home.outbox_replay_through_slot(
-      outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
-    -- outbox_mark_published marks the others once the slot has confirmed this commit, but never a row that is older than the slot.
-    EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2', outbox)
-    USING ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
-  ELSIF entry.relay <> 'unknown' THEN
-    PERFORM outbox_home.outbox_flag_fallback(outbox, positions, ids, aggregate_ids, true);
-  END IF;
+  INTO ids, times USING outbox;
+  PERFORM outbox_home.outbox_replay_as_copies(outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING ids;
   RETURN NULL;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected rows at commit.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message. To spill changes
--- is to move them from a stalled slot into that table, so that PostgreSQL can release their WAL. The command "outboxctl
--- spill" calls this function, and must call outbox_cdc_spill_confirm at the end of the same transaction.
---
--- Each array except "relations" has one element per change:
--- - "outboxes" holds the OID of the change's table, or 0 if the change belongs to no registered outbox.
--- - "ids", "lsns" and "transactions" hold the event ID, the LSN and the transaction ID.
--- - "micros" holds the commit time in microseconds since 1970. For 0, the current time is stored.
--- - "changes" holds the pgoutput message with the change itself.
--- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
---
--- Each row of outbox_held must belong to an outbox. If a change has 0 in "outboxes", it is therefore stored under one of
--- the slot's outboxes (default_outbox). outbox_cdc_hold does the same when it stores events that the relay cannot send yet.
---
--- The changes get consecutive numbers in the column outbox_held.place, which records their order.
---
--- The column outbox_spills.relay_session identifies the only connection of the relay that may read the spilled changes. The
--- function clears that column. A connector that connected to the slot before this spill therefore has to reconnect before
--- it can read any more spilled changes.
-CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
-  relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET jit = off
-AS $function$
-DECLARE
-  place_before bigint;
-  -- As in outbox_cdc_hold.
-  default_outbox CONSTANT oid := (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'));
-BEGIN
-  UPDATE outbox_home.outbox_spills SET last_place = last_place + cardinality(changes), relay_session = NULL WHERE slot_name = slot
-  RETURNING last_place - cardinality(changes) INTO STRICT place_before;
-  INSERT INTO outbox_home.outbox_held (
-    slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts,
-    bytes, transaction_id, relation, change)
-  SELECT slot, place_before + given.number, coalesce(nullif(given.outbox, 0)::oid, default_outbox), given.id::uuid, '0/0'::pg_lsn + given.lsn,
-         CASE given.micros WHEN 0 THEN now() ELSE timestamptz 'epoch' + given.micros * interval '1 microsecond' END, '', 'spilled', 0, '{}', '{}', '{}',
-         octet_length(given.change), given.transaction_id, relations[given.relation_number], given.change
-  FROM unnest(outboxes, ids, lsns, transactions, micros, relation_numbers, changes)
-    WITH ORDINALITY AS given (outbox, id, lsn, transaction_id, micros, relation_number, change, number);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spill(text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]) IS
-  'Private: appends changes of a slot to outbox_held. The transaction must end with outbox_cdc_spill_confirm.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records how far "outboxctl spill" has read a slot. The command reads changes from the slot, and stores them in a table.
--- It calls this function at the end of each transaction in which it stores changes, and afterwards confirms "lsn" to the
--- slot. "sender" is the process ID of the WAL sender through which the command reads the slot. "end_lsn", "transaction_id"
--- and "micros" describe the last transaction that the command has read from the slot and spilled. They are that
--- transaction's end LSN, its ID and its commit time in microseconds.
---
--- The function takes these steps:
--- 1. It stores those three values in the slot's row of outbox_spills. The update locks that row.
--- 2. With that row locked, it checks that the command is still connected to the slot, and fails otherwise. If the command
---    has lost its connection, a connector may already be reading the slot again. That connector would not notice the newly
---    spilled changes.
--- 3. It raises outbox_slots.relay_lsn to "lsn". That column holds the highest LSN that the connector or a spill has
---    confirmed. If the slot is ahead of the column's old value, the slot was recreated or another program has advanced it.
---    In that case, the function first records a possible gap.
--- 4. It keeps the slot's rows in outbox_reads in effect. That table records how far the connector has read each outbox, and
---    a spill does not change what the connector has read. However, each row has its own column relay_lsn, and the row is
---    ignored if that column differs from outbox_slots.relay_lsn. Step 3 has just changed outbox_slots.relay_lsn, so the
---    function writes the new value into each row that had the old value.
-CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  previous pg_lsn;
-BEGIN
-  UPDATE outbox_home.outbox_spills SET last_lsn = end_lsn, last_transaction = transaction_id, last_micros = micros WHERE slot_name = slot;
-  -- With that row locked: a connector that has the slot again would not notice the new changes.
-  IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND active_pid = sender) THEN
-    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('The spill has lost its connection to slot "%s". No event is lost.', slot),
-      HINT = 'Run it again.';
-  END IF;
-  PERFORM outbox_home.outbox_note_slot_skip(slot);
-  SELECT relay_lsn INTO previous FROM outbox_home.outbox_slots WHERE slot_name = slot FOR UPDATE;
-  PERFORM outbox_home.outbox_cdc_confirm(slot, lsn);
-  -- What the connector has read stays true.
-  UPDATE outbox_home.outbox_reads AS reads SET relay_lsn = known.relay_lsn FROM outbox_home.outbox_slots AS known
-  WHERE reads.slot_name = slot AND known.slot_name = slot AND reads.relay_lsn = previous;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spill_confirm(text, integer, pg_lsn, bigint, bigint, bigint) IS
-  'Private: outbox_cdc_confirm for a spill, with the last transaction that has been spilled.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Records whether the connector OutboxCdcSource can send the spilled changes of a slot, and returns the slot's state of
--- spilling. The spilled changes are those that "outboxctl spill" has moved from the slot to the table outbox_held.
---
--- A "session" is one connection of the connector to the slot. The connector calls this function whenever it begins a
--- session, and also with each heartbeat. Only one session may read the spilled changes, and a call for a new session makes
--- that session the reader.
---
--- Arguments:
--- - "session" is the ID of the new session. A heartbeat passes NULL, which keeps the current reader.
--- - "refusal" is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed.
--- - "stored_micros" identifies the offset that Kafka Connect has stored for the connector. It is the commit time in that
---   offset, in microseconds since 1970.
---
--- Results:
--- - "is_offset_stale" is true if the connector must not conclude from the stored offset that the spilled changes were sent.
---   Suppose that a session begins while spilled changes are still waiting, and that the stored offset is X. This function
---   then records X as stale. The result is true in this session and in later ones, until Connect stores a different offset.
--- - "inherited_until" is the number (outbox_held.place) of the last change that was spilled before the database moved to
---   another PostgreSQL cluster. The LSNs of the changes up to this number belong to the old cluster's WAL. The value
---   matters only after such a move.
--- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time of the last spilled transaction.
---   "end_lsn" is NULL if that LSN lies beyond the end of this server's WAL.
-CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
-  OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-  INSERT INTO outbox_home.outbox_spills AS known (slot_name, relay_session, obstacle)
-  SELECT slot, session, refusal
-  WHERE session IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND obstacle IS NOT DISTINCT FROM refusal)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = coalesce(session, known.relay_session), is_served = true, obstacle = refusal;
-  UPDATE outbox_home.outbox_spills AS known
-  SET offset_micros = CASE WHEN outbox_home.outbox_first_spilled(slot) IS NOT NULL THEN stored_micros ELSE offset_micros END,
-      inherited_place = CASE WHEN known.system_identifier <> server.system_identifier THEN last_place ELSE inherited_place END,
-      system_identifier = server.system_identifier
-  FROM pg_control_system() AS server WHERE slot_name = slot AND session IS NOT NULL;
-  SELECT offset_micros = stored_micros, inherited_place,
-         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
-  FROM outbox_home.outbox_spills WHERE slot_name = slot
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spill_reader(text, uuid, text, bigint) IS
-  'Private: declares whether OutboxCdcSource wants spilled events. A session becomes their only reader, and learns the last spilled transaction.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Tells "outboxctl spill" which changes it has already moved from a slot into the table outbox_held. All results are NULL
--- if the slot has no row in outbox_spills.
---
--- - "first_place" is the sequence number (outbox_held.place) of the first spilled change that is still waiting for the
---   relay, or NULL if none is waiting.
--- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
---   spilled transaction. "end_lsn" is NULL if the stored LSN lies beyond the end of this server's WAL.
---
--- If "is_check" is true, the function also sets outbox_spills.checked_at to the current time. It skips that update if
--- another transaction has locked the row. "outboxctl doctor" reads the column to learn whether "outboxctl spill" has
--- checked the slot recently.
-CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
-  OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-  UPDATE outbox_home.outbox_spills SET checked_at = now()
-  WHERE slot_name = (SELECT slot_name FROM outbox_home.outbox_spills WHERE slot_name = slot AND is_check FOR UPDATE SKIP LOCKED);
-  SELECT outbox_home.outbox_first_spilled(slot),
-         CASE WHEN last_lsn <= pg_current_wal_insert_lsn() - '0/0' THEN last_lsn END, last_transaction, last_micros
-  FROM outbox_home.outbox_spills WHERE slot_name = slot
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spill_state(text, boolean) IS
-  'Private: the first spilled event of a slot, and the last spilled transaction.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Deletes a range of a slot's spilled changes from outbox_held. A spilled change is an event or a heartbeat that outboxctl
--- spill has moved from a stalled slot into that table. The connector OutboxCdcSource calls this function once it has dealt
--- with each change in the range. It has either delivered the change, or stored it again as a held event, which waits in
--- outbox_held until it can be sent.
---
--- The column "place" numbers the spilled changes in the order in which the slot has sent them. These numbers are negative.
--- The range consists of the places that are greater than the argument "after", and at most the argument "upto". The
--- function returns the end of the range that it actually deleted, and the number of deleted events, not counting
--- heartbeats. It takes three steps:
---
--- 1. It lowers "upto" if the range would otherwise split a group of changes that have the same transaction and LSN. Such a
---    group must be deleted together, because the connector's offset identifies a change by its number within the group.
---    Suppose that the group consists of A, B and C, and that the offset refers to the second change, B. If only A were
---    deleted, the second change would be C, so the offset would refer to the wrong change.
--- 2. It deletes the changes.
--- 3. It sets published_at in the outbox rows of some delivered RETAINED events. Normally the housekeeping function
---    outbox_mark_published does that. But that function skips the rows whose position is at most outbox_marks.baseline,
---    because they may have been written before the current slot was created. A skipped row would be reported as missed by
---    the slot, although its event has been delivered. This step therefore marks the delivered rows that
---    outbox_mark_published would skip.
-CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
-LANGUAGE plpgsql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-DECLARE
-  following record;
-  sent record;
-BEGIN
-  -- An offset numbers the changes that share an LSN, so they are deleted together.
-  SELECT transaction_id, lsn INTO following FROM outbox_home.outbox_held WHERE slot_name = slot AND place > upto AND place < 0 ORDER BY place LIMIT 1;
-  IF FOUND THEN
-    upto := coalesce((
-      SELECT place FROM outbox_home.outbox_held
-      WHERE slot_name = slot AND place > after AND place <= upto AND (transaction_id, lsn) <> (following.transaction_id, following.lsn)
-      ORDER BY place DESC LIMIT 1), after);
-  END IF;
-  events := 0;
-  FOR sent IN
-    WITH deleted AS (
-      DELETE FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place <= upto AND place < 0 RETURNING outbox_table, event_id)
-    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted WHERE outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass GROUP BY outbox_table
-  LOOP
-    events := events + cardinality(sent.ids);
-    -- outbox_mark_published leaves the retained rows from before a new slot, and they would count as missed.
-    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
-      EXECUTE format(
-        'UPDATE %s AS event SET published_at = now()
-         WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2
-           AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3) OFFSET 0)',
-        sent.outbox_table, $name$outbox_home.outbox_held$name$)
-      USING sent.ids, (SELECT baseline FROM outbox_home.outbox_marks WHERE outbox_table = sent.outbox_table), sent.outbox_table;
-    END IF;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spilled_delete(text, bigint, bigint) IS
-  'Private: deletes the first spilled changes of a slot, which the relay has delivered or held. Returns the place up to which it did.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order in which the slot
--- delivered them. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the slot to the table
--- outbox_held.
---
--- The column "place" is the change's sequence number, which is negative for spilled changes. The page begins with the first
--- change whose place is greater than the argument "after". The page ends after "max_rows" changes, or with the change that
--- brings the page's size to at least "max_bytes".
---
--- "session" identifies the connector's current connection to the slot. The connector must have registered that session with
--- outbox_cdc_spill_reader. This function fails if "outboxctl spill" has moved more changes since that registration, or if
--- another session has been registered.
---
--- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
--- itself, or NULL for a heartbeat. "relation" is the pgoutput message that describes the change's table.
-CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
-RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
-LANGUAGE plpgsql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-#variable_conflict use_column
-BEGIN
-  IF NOT EXISTS (SELECT FROM outbox_home.outbox_spills WHERE slot_name = slot AND relay_session = session) THEN
-    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('A spill or another session has taken over slot "%s".', slot);
-  END IF;
-  RETURN QUERY
-  SELECT place, (lsn - '0/0')::bigint, transaction_id, (extract(epoch FROM committed_at) * 1000000)::bigint, relation,
-         CASE WHEN outbox_table <> $name$outbox_home.outbox_heartbeat$name$::regclass THEN change END
-  FROM (
-    SELECT *, sum(bytes) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes AS bytes_before
-    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND place < 0 ORDER BY place LIMIT max_rows) AS page
-  WHERE bytes_before < max_bytes ORDER BY place;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spilled_page(text, uuid, bigint, integer, bigint) IS
-  'Private: the next spilled changes of a slot. Heartbeats come without their change.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the sequence number (outbox_held.place) of the first spilled change of a transaction, or NULL if the slot has no
--- spilled change of that transaction. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the
--- slot to the table outbox_held. The transaction is identified by its ID and by its commit time, in microseconds since
--- 1970.
---
--- The connector OutboxCdcSource calls this function when it connects to the slot. The connector's offset in Kafka Connect
--- names the transaction up to which the connector has delivered changes. If that transaction is among the spilled changes,
--- the changes before it have already been delivered, so the connector deletes them.
-CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-  SELECT min(place)
-  FROM (SELECT outbox_table FROM outbox_home.outbox_registry UNION SELECT $name$outbox_home.outbox_heartbeat$name$::regclass) AS tables (name),
-  LATERAL (
-    SELECT place FROM outbox_home.outbox_held
-    WHERE outbox_table = name AND state = 'spilled' AND committed_at = timestamptz 'epoch' + micros * interval '1 microsecond'
-      AND transaction_id = of_transaction AND slot_name || '' = slot OFFSET 0) AS found
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_spilled_place(text, bigint, bigint) IS
-  'Private: where the spilled changes of the transaction with this ID and commit time begin, or NULL.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the reason why "outboxctl spill" would refuse to move a slot's events into a table, or NULL if the slot can be
--- spilled. That command and "outboxctl doctor" call it.
---
--- The slot's connector can object to spilling, for example because it has settings that spilled events would bypass. The
--- connector then stores its reason in outbox_spills.obstacle. The function returns that reason if it finds no other.
-CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
-LANGUAGE sql SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT CASE
-    WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
-      THEN 'its connector does not send spilled events: only OutboxCdcSource does, once it has run on the slot'
-    WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
-    WHEN outbox_home.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
-      THEN outbox_home.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text)
-    WHEN known.relay_lsn IS NULL OR outbox_home.outbox_slot_skip(slot) IS NOT NULL
-      THEN 'something else has moved or recreated the slot since OutboxCdcSource last ran'
-    WHEN (SELECT two_phase FROM pg_replication_slots WHERE slot_name = slot::name)
-      THEN 'it decodes prepared transactions (two_phase), whose events can still be rolled back'
-    ELSE spills.obstacle END
-  FROM (SELECT min(publication_name), bool_or(relay = 'switching'), $name$outbox_home.outbox_heartbeat$name$::regclass
-        FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching')) AS served (publication, is_switching, heartbeat)
-  LEFT JOIN outbox_home.outbox_spills AS spills ON spills.slot_name = slot
-  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
-$function$;
-
-COMMENT ON FUNCTION outbox_spill_obstacle(text) IS 'Returns why outboxctl spill would refuse a slot, or NULL.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -15269,56 +9886,22 @@ COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts an outbox's missed rows, which are unpublished rows that the slot may never have seen and that the relay will not
--- send. Unlike outbox_missed_rows, this function examines at most 1,000 rows per call. It serves callers that repeat the
--- check often: the view outbox_status, and the CDC relay with each heartbeat.
---
--- A "candidate" is an unpublished row that may have been written before the slot was created. The relay delivers two kinds
--- of candidates without the slot: fallback rows, which outbox_fallback lists, and held events, which wait in outbox_held.
--- Every other candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If
--- the result "is_finished" is false, more candidates may follow, so that number is only a lower bound.
---
--- The function examines the candidates in the order of the column "position". It starts at a stored position, which is
--- called the bookmark. If "advances" is true, the function then moves the bookmark to the first missed row, or past the
--- examined candidates if none of them is missed. Only the relay passes true.
---
--- Suppose that a missed row follows 5,000 fallback rows. Each call from the relay moves the bookmark past 1,000 of them.
--- The missed row is therefore found eventually, even if the fallback rows stay in the table.
-CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
+-- Clears the warning of a possible gap that the view outbox_status shows, and returns whether there was such a warning. If
+-- "outbox" is NULL, it clears the warnings of all outboxes. An operator calls it after checking the events that may not
+-- have reached Kafka.
+CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  page CONSTANT integer := 1000;
-  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-  baseline CONSTANT bigint := outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
-  basis CONSTANT text := concat_ws(' ', baseline, pg_relation_filenode(outbox), pg_relation_filenode(flags));
-  start CONSTANT bigint := outbox_home.outbox_bookmark('missed'::text, outbox::oid::text, basis, advances);
-  first_missed bigint;
-  last_examined bigint;
 BEGIN
-  EXECUTE format(
-    'SELECT count(*) FILTER (WHERE is_missed), count(*) < $4, min(position) FILTER (WHERE is_missed), max(position)
-     FROM (
-       SELECT position,
-         NOT EXISTS (SELECT FROM %2$s AS flag WHERE (flag.outbox_table, flag.position, flag.id) = ($1, event.position, event.id) OFFSET 0)
-         AND NOT EXISTS (SELECT FROM %3$s AS held WHERE held.event_id = event.id AND held.outbox_table::oid::bigint = $1::oid::bigint OFFSET 0)
-       FROM %1$s AS event WHERE published_at IS NULL AND position BETWEEN $2 AND $3 ORDER BY position LIMIT $4
-     ) AS examined (position, is_missed)', outbox, flags, $name$outbox_home.outbox_held$name$)
-  INTO missed, is_finished, first_missed, last_examined
-  USING outbox, coalesce(start, -9223372036854775807), baseline, page;
-
-  IF advances AND baseline IS NOT NULL AND (start IS NOT NULL OR NOT is_finished OR outbox_home.outbox_needs_bookmarks(flags)) THEN
-    PERFORM outbox_home.outbox_set_bookmark(
-      'missed'::text, outbox::oid::text, basis,
-      coalesce(first_missed, CASE WHEN is_finished THEN baseline ELSE last_examined END + 1)::numeric, missed > 0 OR NOT is_finished);
-  END IF;
+  UPDATE outbox_home.outbox_registry SET possible_gap = NULL, possible_gap_at = NULL
+  WHERE (outbox_table = outbox OR outbox IS NULL) AND possible_gap IS NOT NULL;
+  RETURN FOUND;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_check_missed(regclass, boolean) IS
-  'Private: outbox_missed_rows for callers that repeat. Unless it is finished, the number is a lower bound.';
+COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
+  'Acknowledges the possible gap that outbox_status shows for an outbox, or for all outboxes. Returns whether there was one.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -15341,45 +9924,11 @@ COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the number of an outbox's fallback rows and the creation time of the oldest, for the view outbox_status. "shards"
--- is the outbox's number of shards. A fallback row is an event that the relay has to read from the outbox table instead of
--- from the slot, for example because no slot was working when the event was written.
---
--- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can remain after its row has been published or
--- deleted. The function therefore looks up the row of each flag, and counts only the unpublished rows. Above 10,000 rows,
--- it estimates the number instead.
-CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
-AS $function$
-DECLARE
-  flags CONSTANT regclass := $name$outbox_home.outbox_fallback$name$;
-BEGIN
-  EXECUTE format(
-    'SELECT count(*), min(created_at) FROM (
-       SELECT created_at
-       FROM (
-         SELECT position, id FROM %1$s
-         WHERE outbox_table = $1 AND lsn >= (SELECT min(%3$s($1, $2, shard)) FROM generate_series(0, $2 - 1) AS shard)
-         ORDER BY lsn, position OFFSET 0) AS flag,
-       LATERAL (SELECT position, created_at, published_at FROM %2$s WHERE id = flag.id OFFSET 0) AS event
-       WHERE event.position = flag.position AND published_at IS NULL LIMIT 10001) AS first_rows',
-    flags, outbox, $name$outbox_home.outbox_first_flag$name$)
-  INTO events, oldest USING outbox, shards;
-  IF events > 10000 THEN
-    events := greatest(events, outbox_home.outbox_estimate(flags, outbox, 'true'::text));
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_count_fallback(regclass, integer) IS
-  'Private: part of outbox_status. A number above 10,000 is an estimate.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Returns the number of an outbox's events in outbox_held whose column "state" has one of the given values, such as
--- "parked". That table holds undelivered events that have been taken out of the slot. Above 10,000 events, the function
--- estimates the number instead of counting further. The view outbox_status uses this function to count the parked events.
+-- "parked". The view outbox_status uses this function to count the parked events.
+--
+-- Above 10,000 events, the function estimates the number from a sample of evenly spaced pages. It does not use the
+-- planner's statistics, because they lag behind a growing backlog, and describe the whole table instead of one outbox.
 CREATE FUNCTION outbox_count_held(outbox regclass, states text[]) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -15387,14 +9936,19 @@ AS $function$
 DECLARE
   counted CONSTANT bigint := (
     SELECT count(*) FROM (
-      SELECT FROM unnest(states) AS kind, outbox_home.outbox_first_held(outbox, kind) AS start, LATERAL (
+      SELECT FROM unnest(states) AS kind, outbox_home.outbox_first_held(outbox) AS start, LATERAL (
         SELECT FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = kind AND committed_at >= start OFFSET 0) AS held
       LIMIT 10001) AS found);
+  pages CONSTANT bigint := pg_relation_size($name$outbox_home.outbox_held$name$) / current_setting('block_size')::integer;
+  step CONSTANT bigint := pages / 200 + 1;
 BEGIN
   IF counted <= 10000 THEN
     RETURN counted;
   END IF;
-  RETURN greatest(counted, outbox_home.outbox_estimate($name$outbox_home.outbox_held$name$::regclass, outbox, format('state = ANY (%L)', states)));
+  RETURN greatest(counted, step * (
+    SELECT sum(matches) FROM generate_series(step / 2, pages, step) AS page, LATERAL (
+      SELECT count(*) FILTER (WHERE outbox_table = outbox AND state = ANY (states)) FROM outbox_home.outbox_held
+      WHERE ctid > concat('(', page, ',0)')::tid AND ctid < concat('(', page + 1, ',0)')::tid) AS on_page (matches)));
 END
 $function$;
 
@@ -15403,31 +9957,39 @@ COMMENT ON FUNCTION outbox_count_held(regclass, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Estimates how many rows of the table "counted" belong to an outbox and satisfy the SQL expression "condition".
--- outbox_count_fallback and outbox_count_held call it when there are too many rows to count.
---
--- The function counts the rows in a sample of evenly spaced pages. It does not use the planner's statistics, because they
--- lag behind a growing backlog, and describe the whole table instead of a single outbox.
-CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
+-- Returns the number of an outbox's pending rows, for the view outbox_status. Above 10,000 rows, it assumes that every
+-- later position belongs to a pending row, so that a call takes about the same time with any backlog.
+CREATE FUNCTION outbox_count_pending(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $function$
 DECLARE
-  pages CONSTANT bigint := pg_relation_size(counted) / current_setting('block_size')::integer;
-  step CONSTANT bigint := pages / 200 + 1;
-  in_sample bigint;
+  max_counted CONSTANT integer := 10000;
+  counted bigint;
+  last_counted bigint;
 BEGIN
   EXECUTE format(
-    $sample$SELECT sum(found) FROM generate_series($2 / 2, $3, $2) AS page, LATERAL (
-      SELECT count(*) FILTER (WHERE outbox_table = $1 AND %s) FROM %s
-      WHERE ctid > concat('(', page, ',0)')::tid AND ctid < concat('(', page + 1, ',0)')::tid) AS on_page (found)$sample$, condition, counted)
-  INTO in_sample USING outbox, step, pages;
-  RETURN in_sample * step;
+    'SELECT count(*), max(position) FROM (SELECT position FROM %s WHERE published_at IS NULL AND position >= $1 ORDER BY position LIMIT $2) AS oldest',
+    outbox)
+  INTO counted, last_counted USING outbox_home.outbox_first_waiting(outbox), max_counted;
+  IF counted < max_counted THEN
+    RETURN counted;
+  END IF;
+  RETURN counted + greatest(0, outbox_home.outbox_last_position(outbox) - greatest(last_counted, 0));
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_estimate(regclass, regclass, text) IS
-  'Private: about how many rows of one outbox a table has.';
+COMMENT ON FUNCTION outbox_count_pending(regclass) IS 'Private: part of outbox_status. A number above 10,000 is an estimate.';
+
+-- Returns the size of an outbox on disk, including its indexes, TOAST tables and partitions.
+CREATE FUNCTION outbox_table_bytes(outbox regclass) RETURNS bigint
+LANGUAGE sql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT sum(pg_total_relation_size(part))::bigint FROM (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox)) AS parts (part)
+$function$;
+
+COMMENT ON FUNCTION outbox_table_bytes(regclass) IS 'Private: part of outbox_status.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -15435,15 +9997,15 @@ EXECUTE pg_catalog.replace($source$
 -- shows the result, and the relays log the message. The function checks, in this order:
 --
 -- 1. The outbox's adopted tables, which are application tables whose new rows a trigger forwards to the outbox.
--- 2. The state in the registry. It is a problem if a switch between relays is unfinished, if a polled outbox still has a
---    slot, or if the slot has been retired (given up on purpose).
+-- 2. The state in the registry. It is a problem if a switch between relays is unfinished, or if a polled outbox still has
+--    a slot.
 -- 3. The slot and the publication of each shard. This takes two calls. First, outbox_slot_check returns a problem's code.
 --    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
 -- 4. Whether the CDC relay's publications include the heartbeat table.
--- 5. Whether the CDC relay has been unable to mark a delivered row for more than a minute.
--- 6. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
+-- 5. Whether the CDC relay has been unable to settle a delivered row for more than a minute.
+-- 6. Whether rows have waited for ten minutes although no relay has registered.
 --
 -- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
 -- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
@@ -15456,7 +10018,6 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
-  examined record;
   unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
@@ -15464,20 +10025,16 @@ BEGIN
     RETURN;
   ELSIF entry.relay = 'switching' THEN
     code := 'relay_switching';
-    message := format('%s is switching between relays, so writers keep every row. End the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
+    message := format('%s is switching between relays. Stop one of them, and end the switch with outbox_set_relay (docs/operations/switching-relays.md).', outbox);
     RETURN;
   ELSIF entry.relay = 'polling' THEN
     SELECT 'polled_with_slot',
-           format('%s is polled, but slot "%s" still retains WAL for it, and may hold events that polling cannot see. Follow docs/operations/switching-relays.md.', outbox, slot_name)
+           format('%s is polled, but slot "%s" still retains WAL for it. Run outboxctl drop-slot (docs/operations/switching-relays.md).', outbox, slot_name)
     INTO code, message
     FROM outbox_home.outbox_shards AS shard
     WHERE outbox_table = outbox AND outbox_home.outbox_is_published(outbox, publication_name)
       AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = shard.slot_name AND s.database = current_database())
     LIMIT 1;
-    RETURN;
-  ELSIF entry.retired_after IS NOT NULL THEN
-    code := 'slot_retired';
-    message := format('Events of %s stay in the table, because its slot has been retired. Run admin/2_publication.sql and admin/3_slot.sql for it to resume CDC.', outbox);
     RETURN;
   END IF;
 
@@ -15490,25 +10047,24 @@ BEGIN
     -- The migrations always create table outbox, also where only other outboxes are used.
     EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
     IF is_used OR entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN
-      message := format('Events of %s stay in the table, because %s. Follow docs/operations/slot-recovery.md.', outbox, obstacle);
+      message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
     SELECT FROM outbox_home.outbox_shards
     WHERE outbox_table = outbox AND NOT outbox_home.outbox_is_published($name$outbox_home.outbox_heartbeat$name$::regclass, publication_name))
   THEN
     code := 'heartbeat_unpublished';
-    message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+    message := format('The connector of %s cannot use its slot, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
-      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
+      'Rows of %s stay pending although Kafka has their events, because %s. The connector does not send them again, and keeps trying to delete or mark them. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
       outbox, unsettled.reason);
-  ELSE
-    code := 'rows_missed';
-    SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);
-    message := CASE WHEN examined.missed > 0 THEN format(
-      '%s has %s%s unpublished rows that its slot may have missed. Resend them (docs/operations/slot-recovery.md).',
-      outbox, CASE WHEN NOT examined.is_finished THEN 'at least ' END, examined.missed) END;
+  ELSIF entry.relay = 'unknown' AND (outbox_home.outbox_polled_until(outbox)).oldest < now() - interval '10 minutes' THEN
+    code := 'relay_unknown';
+    message := format(
+      'Rows of %s are pending, but no relay has registered. Start OutboxCdcSource. If Debezium''s PostgresConnector reads the slot, it deletes no rows, so replace it with outboxctl install.',
+      outbox);
   END IF;
   code := CASE WHEN message IS NOT NULL THEN code END;
 END
@@ -15518,40 +10074,17 @@ COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls this function. It can be slow, because it
--- reads every unpublished row.
---
--- A missed row is an unpublished row that the slot may never have seen, for example because the row is older than the slot.
--- The function recognizes such a row by the column "position", which numbers the rows in the order of insertion. The
--- function outbox_baseline returns a position above which the slot has seen every row. An unpublished row at or below that
--- position counts as missed.
---
--- A row is not counted if it is listed in outbox_fallback, or if its event is stored in outbox_held. The relay reads these
--- events from tables, so it delivers them without the slot.
-CREATE FUNCTION outbox_missed_rows(outbox regclass)
-RETURNS bigint
-LANGUAGE plpgsql
+-- Records a possible gap for the outboxes of a slot. A possible gap is a warning that events may be missing from the
+-- database or from Kafka. The view outbox_status shows "reason" to the operator, until outbox_clear_gap is called.
+CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
+LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
 AS $function$
-DECLARE
-  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
-  missed bigint;
-BEGIN
-  EXECUTE format(
-    'SELECT count(*) FROM (
-       SELECT id, position FROM %s AS event
-       WHERE published_at IS NULL AND position <= $1 AND NOT EXISTS (SELECT FROM %s AS held WHERE (held.event_id, held.outbox_table) = (event.id, $2))
-       EXCEPT ALL SELECT id, position FROM %s WHERE outbox_table = $2) AS missed',
-    outbox, $name$outbox_home.outbox_held$name$, $name$outbox_home.outbox_fallback$name$)
-  INTO missed
-  USING outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards), outbox;
-  RETURN missed;
-END
+  UPDATE outbox_home.outbox_registry SET possible_gap = reason, possible_gap_at = clock_timestamp()
+  WHERE outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
 $function$;
 
-COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, for recovery. It reads every unpublished row.';
+COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible gap for the outboxes of a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -15559,14 +10092,14 @@ EXECUTE pg_catalog.replace($source$
 -- such event. The view outbox_status uses the result to report how long events have waited, and why.
 --
 -- outbox_held stores events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
--- cannot send it, and "spilled" if "outboxctl spill" has moved it out of a stalled slot.
+-- cannot send it.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
 AS $function$
   SELECT committed_at, event_id, topic, reason FROM outbox_home.outbox_held
-  WHERE outbox_table = outbox AND state = of_state AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox, of_state))
+  WHERE outbox_table = outbox AND state = of_state AND committed_at >= (SELECT outbox_home.outbox_first_held(outbox))
   ORDER BY committed_at LIMIT 1
 $function$;
 
@@ -15577,24 +10110,22 @@ EXECUTE pg_catalog.replace($source$
 -- Computes the rows of the view outbox_status, one for each registered outbox. The comments on that view describe the
 -- columns. For each outbox, the function does the following:
 --
--- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
---    rows, which are events that stay in the outbox table because the slot cannot deliver them.
--- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. For a polled outbox, it
---    also finds the oldest unpublished row that is not parked. The age of that row shows whether the relay is late.
--- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
---    events.
--- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, are waiting behind a parked
---    event or for their topic, or have been moved out of the slot by outboxctl spill.
--- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
+-- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the pending
+--    rows.
+-- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. Unless the CDC relay has
+--    registered, it also finds the oldest pending row that is not parked. Its age shows whether the relay is late.
+-- 3. For the CDC relay, it uses the heartbeats to find the time up to which the slowest shard has delivered events.
+-- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, or are waiting behind a parked
+--    event or for their topic.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
 -- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
 -- could then report the same event as late.
 --
--- Steps 2 to 4 store the times that they find in the following two variables. Both variables ignore the fallback rows.
+-- Steps 2 to 4 store the times that they find in two variables:
 -- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
 -- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -15605,25 +10136,23 @@ DECLARE
   waiting_since timestamptz;
   relayed_until timestamptz;
   last_beat timestamptz;
-  oldest_fallback timestamptz;
-  skip text;
+  first_pending timestamptz;
   held record;
 BEGIN
   FOR entry IN
     SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) ORDER BY outbox_table::text
   LOOP
-    SELECT NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
-    INTO waiting_since, relayed_until, last_beat, oldest_fallback, skip, fallback_rows, parked_events, parked_event_id, parked_reason;
-    unfinished_check := NULL;
+    SELECT NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL
+    INTO waiting_since, relayed_until, last_beat, pending_rows, table_bytes, parked_events, parked_event_id, parked_reason;
+
     IF NOT outbox_home.outbox_is_owned(entry.outbox_table) THEN
       problem_code := 'not_owned';
       problem := format('%s does not belong to %I. Run admin/1_roles.sql for it.', entry.outbox_table, current_user);
     ELSE
       SELECT * INTO problem_code, problem FROM outbox_home.outbox_find_problem(entry.outbox_table);
-      IF problem IS NULL AND entry.relay <> 'polling' AND NOT (outbox_home.outbox_check_missed(entry.outbox_table, false)).is_finished THEN
-        unfinished_check := 'rows_missed';
-      END IF;
-      SELECT * INTO fallback_rows, oldest_fallback FROM outbox_home.outbox_count_fallback(entry.outbox_table, entry.shards);
+      pending_rows := outbox_home.outbox_count_pending(entry.outbox_table);
+      table_bytes := outbox_home.outbox_table_bytes(entry.outbox_table);
+
       parked := outbox_home.outbox_parked_table(entry.outbox_table);
       IF parked IS NOT NULL THEN
         -- One statement has one snapshot: an event that is being released counts as parked or as late, never as both.
@@ -15633,17 +10162,17 @@ BEGIN
              FROM %s WHERE state = ''parked'') AS parked (events, event_id, reason)
            LEFT JOIN %s($1) ON $2', parked, $name$outbox_home.outbox_polled_until$name$)
         INTO parked_events, parked_event_id, parked_reason, waiting_since, relayed_until
-        USING entry.outbox_table, entry.relay = 'polling';
-      ELSIF entry.relay = 'polling' THEN
+        USING entry.outbox_table, entry.relay IN ('polling', 'unknown');
+      ELSIF entry.relay IN ('polling', 'unknown') THEN
         SELECT * INTO waiting_since, relayed_until FROM outbox_home.outbox_polled_until(entry.outbox_table);
       END IF;
     END IF;
 
     IF entry.relay <> 'polling' THEN
+      first_pending := nullif(waiting_since, 'infinity');
       SELECT CASE WHEN count(read_until) = count(*) THEN min(read_until) END,
-             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END,
-             min(outbox_home.outbox_slot_skip(slot_name))
-      INTO relayed_until, last_beat, skip
+             CASE WHEN count(beats.newest) = count(*) THEN min(beats.newest) END
+      INTO relayed_until, last_beat
       FROM outbox_home.outbox_shards AS shard,
       LATERAL (
         SELECT min(beat_at), max(beat_at), max(acknowledged)
@@ -15653,14 +10182,14 @@ BEGIN
         greatest(outbox_home.outbox_read_until(shard.slot_name), beats.acknowledged), beats.oldest,
         CASE WHEN entry.relay <> 'unknown' AND entry.relay_since <= clock_timestamp() THEN entry.relay_since END)) AS progress (read_until)
       WHERE shard.outbox_table = entry.outbox_table;
-      waiting_since := relayed_until;
+      waiting_since := least(relayed_until, first_pending);
     END IF;
 
     SELECT min(oldest.committed_at) AS since, min(oldest.committed_at) FILTER (WHERE kind <> 'parked') AS sendable_since,
            max(oldest.event_id::text) FILTER (WHERE kind = 'parked') AS event_id, max(oldest.reason) FILTER (WHERE kind = 'parked') AS reason,
            outbox_home.outbox_count_held(entry.outbox_table, '{parked}'::text[]) AS parked
     INTO held
-    FROM unnest('{parked, queued, topic_denied, topic_missing, spilled}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
+    FROM unnest('{parked, queued, topic_denied, topic_missing}'::text[]) AS kind, outbox_home.outbox_oldest_held(entry.outbox_table, kind) AS oldest;
     IF held.since IS NOT NULL THEN
       waiting_since := least(waiting_since, held.since);
       relayed_until := least(relayed_until, held.sendable_since);
@@ -15677,20 +10206,13 @@ BEGIN
     slot_name := entry.slot_name;
     publication_name := entry.publication_name;
     shards := entry.shards;
-    messages := entry.messages_until = 'infinity';
     slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
     relay_delay := outbox_home.outbox_age(relayed_until);
     heartbeat_age := outbox_home.outbox_age(last_beat);
-    fallback_age := outbox_home.outbox_age(oldest_fallback);
-    max_event_age := outbox_home.outbox_age(least(waiting_since, oldest_fallback));
-    possible_gap_at := CASE WHEN skip IS NULL THEN entry.possible_gap_at ELSE now() END;
-    possible_gap := coalesce(skip, entry.possible_gap) || coalesce((
-      SELECT format('; this affects every transaction that was open in that period (between %s and %s)',
-                    to_char(since AT TIME ZONE 'UTC', iso), to_char((ends + '1 s') AT TIME ZONE 'UTC', iso))
-      FROM outbox_home.outbox_gap_starts, (VALUES ('YYYY-MM-DD"T"HH24:MI:SS"Z"')) AS utc (iso),
-      LATERAL (SELECT CASE WHEN noted_at = possible_gap_at THEN until ELSE possible_gap_at END) AS period (ends)
-      WHERE outbox_table = entry.outbox_table), '');
-    fallback_rows_estimated := coalesce(fallback_rows > 10000, false);
+    fallback_rows := 0;
+    max_event_age := outbox_home.outbox_age(waiting_since);
+    possible_gap := entry.possible_gap;
+    possible_gap_at := entry.possible_gap_at;
     parked_events_estimated := held.parked > 10000;
     publish_errors := entry.publish_errors;
     last_publish_error := entry.publish_error;
@@ -15944,13 +10466,6 @@ EXECUTE pg_catalog.replace($source$
 -- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
 -- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
 --
--- Under CDC, an undelivered event is normally still in the slot, or waits in a table in one of the four ways below. The
--- columns rows_missed and possible_gap report the events that the slot has missed or may have lost.
--- - A fallback row waits in the outbox table, for example because no slot was working when the event was written.
--- - A parked event could not be published, and waits in the table outbox_held until it is retried or discarded.
--- - A held event waits in outbox_held, either behind a parked event or for its topic to become available.
--- - A spilled event waits in outbox_held, because "outboxctl spill" has moved it there from the slot.
---
 -- These columns need an explanation:
 --
 -- - relay is the kind of relay that has registered in outbox_registry. It is "unknown" until a relay has registered, and
@@ -15959,28 +10474,17 @@ EXECUTE pg_catalog.replace($source$
 --   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
 -- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
 --   computed under CDC.
--- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled and held
---   events.
+-- - relay_delay is computed like max_event_age, but ignores parked events. It includes the other held events.
 -- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
 --   and reports the age of the oldest of these.
--- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
---   also names that period.
+-- - possible_gap is the latest reason why events may have been lost.
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
--- - unfinished_check is the code of a problem that has been neither found nor ruled out yet, or NULL. The only such code is
---   rows_missed, which stands for unpublished rows that the slot may never have seen, for example because they are older
---   than the slot. The search for those rows cannot finish at once if the outbox has too many unpublished rows. The CDC
---   connector then continues the search, and examines another 1,000 rows with each heartbeat.
+-- - fallback_rows and fallback_age are constant. Services of 0.8.0 read them.
 --
--- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
--- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after
--- that heartbeat, and so is younger than the heartbeat. Other undelivered events wait in tables, where the view can read
--- their age. max_event_age is the greatest of these three ages:
---
--- 1. The age of the newest heartbeat that the slowest shard has delivered. Even on an idle outbox, this age can reach two
---    heartbeat intervals.
--- 2. The age of the oldest fallback row.
--- 3. The age of the oldest event in outbox_held.
+-- Under CDC, the view estimates the age of the undelivered events from heartbeats. Once the relay has delivered a
+-- heartbeat, every event that it still has to send was committed after that heartbeat. Even on an idle outbox, this age can
+-- reach two heartbeat intervals. If an event in outbox_held is older, its age counts instead.
 CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
 
 COMMENT ON VIEW outbox_status IS
@@ -15988,19 +10492,20 @@ COMMENT ON VIEW outbox_status IS
 COMMENT ON COLUMN outbox_status.relay IS 'unknown, cdc, polling or switching.';
 COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard suffix.';
 COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
-COMMENT ON COLUMN outbox_status.messages IS 'Whether the relay reads logical decoding messages.';
 COMMENT ON COLUMN outbox_status.max_event_age IS
-  'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest fallback row or held event; up to two heartbeat intervals when idle. Under polling, the age of the first unpublished row. NULL if the relay is unknown, writes no heartbeats and has no fallback rows.';
-COMMENT ON COLUMN outbox_status.fallback_rows IS 'Events that stayed in the table because no working slot existed.';
+  'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest held event; up to two heartbeat intervals when idle. Otherwise, the age of the first pending row. NULL if the relay is unknown and no row is pending.';
+COMMENT ON COLUMN outbox_status.fallback_rows IS
+  'Always 0. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS
-  'The latest reason why events may have been lost, with the period if its start is known. outbox_clear_gap resets it.';
+  'The latest reason why events may have been lost, such as a restore or failover that can undo commits. outbox_clear_gap resets it.';
 COMMENT ON COLUMN outbox_status.slots IS 'The slot of each shard, in shard order.';
 COMMENT ON COLUMN outbox_status.relay_delay IS
-  'max_event_age without fallback rows and parked events. Spilled events count, as do those that wait behind a parked one or for their topic. NULL if unknown.';
+  'max_event_age without parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.heartbeat_age IS
   'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
-COMMENT ON COLUMN outbox_status.fallback_age IS 'The age of the oldest fallback row.';
+COMMENT ON COLUMN outbox_status.fallback_age IS
+  'Always NULL. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.parked_events IS
   'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
 COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';
@@ -16008,12 +10513,10 @@ COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest p
 COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
-  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_unsettled, rows_missed, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
-COMMENT ON COLUMN outbox_status.fallback_rows_estimated IS
-  'Whether fallback_rows is an estimate, which it is above 10,000. Zero always means none.';
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, relay_unknown, polled_with_slot, slot_dropped, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_undecodable, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, rows_unsettled, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
 COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
-COMMENT ON COLUMN outbox_status.unfinished_check IS
-  'The problem code that a backlog has kept from being ruled out so far, or NULL. It is rows_missed while OutboxCdcSource examines 1,000 more rows with each heartbeat. It needs no action.';
+COMMENT ON COLUMN outbox_status.pending_rows IS 'Rows whose events Kafka is not known to have. A number above 10,000 is an estimate.';
+COMMENT ON COLUMN outbox_status.table_bytes IS 'The size of the outbox on disk, with its indexes and partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -16061,9 +10564,8 @@ EXECUTE pg_catalog.replace($source$
 -- into the installation script and into each migration that adds objects. In each copy, new_names is filled with the names
 -- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has three steps:
 --
--- 1. It gives each new object to the owner of the installation's functions. It also revokes the privileges of PUBLIC, with
---    two exceptions. The objects in keeps_default_privileges keep their privileges. And PUBLIC may execute
---    outbox_check_event, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
+-- 1. It gives each new object to the owner of the installation's functions. It also revokes the privileges of PUBLIC. Only
+--    outbox_check_event stays open to PUBLIC, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
 -- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
 -- 3. It grants the new routines to the roles of existing relays, monitors and scheduled jobs. Normally, the script
 --    admin/1_roles.sql grants these privileges, but the programs must keep working until an administrator reruns that
@@ -16076,9 +10578,8 @@ DECLARE
   routines_by_role CONSTANT jsonb := '{}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{
-    "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",
+    "relay": "outbox_cdc_check", "poller": "outbox_polling_register",
     "housekeeper": "outbox_cleanup", "monitor": "outbox_read_status"}';
-  keeps_default_privileges CONSTANT name[] := '{outbox_marks, outbox_partition_ends}';
   owner regrole;
   object record;
 BEGIN
@@ -16090,7 +10591,7 @@ BEGIN
   LOOP
     IF object.name = 'outbox_check_event' THEN -- whoever changes a row calls it
       EXECUTE format('GRANT EXECUTE ON %s TO PUBLIC', object.identity);
-    ELSIF object.name <> ALL (keeps_default_privileges) THEN
+    ELSE
       EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', object.identity);
     END IF;
     EXECUTE format('ALTER %s OWNER TO %s', object.identity, owner);
@@ -16140,12 +10641,12 @@ SELECT outbox_merge_constraints();
 
 -- Sets vacuum_truncate = off on the tables whose rows are deleted or replaced in normal operation. When vacuum truncates
 -- the empty pages at the end of a table, it takes an exclusive lock, and a standby cancels queries to replay that lock.
--- outbox_fallback and outbox_held are left out on purpose. Queries skip each of those two tables while it has no pages. An
--- emptied table loses its pages only if vacuum may truncate it.
+-- outbox_held is left out on purpose. Queries skip that table while it has no pages, and an emptied table loses its pages
+-- only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
-  'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
-  'outbox_slots', 'outbox_reads', 'outbox_marks', 'outbox_relay_topics', 'outbox_spills', 'outbox_baselines', 'outbox_unsettled']) AS kept;
+  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
+  'outbox_baselines', 'outbox_unsettled']) AS kept;
 $source$, 'outbox_home', home);
 
 PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);

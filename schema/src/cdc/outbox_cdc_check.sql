@@ -15,19 +15,20 @@ DECLARE
 BEGIN
   IF code NOT IN ('publication_incomplete', 'publication_unread') THEN
     RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
-    RETURN;
+  ELSE
+    RETURN QUERY
+    SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
+    UNION ALL
+    SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
+    UNION ALL
+    SELECT 'outbox', home.nspname || '.' || class.relname
+    FROM outbox_home.outbox_registry
+    JOIN pg_class AS class ON class.oid = outbox_table
+    JOIN pg_namespace AS home ON home.oid = class.relnamespace
+    WHERE outbox_home.outbox_is_published(outbox_table, publication);
   END IF;
+
   RETURN QUERY
-  SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
-  UNION ALL
-  SELECT 'heartbeat', heartbeat::text WHERE outbox_home.outbox_is_published(heartbeat, publication)
-  UNION ALL
-  SELECT 'outbox', home.nspname || '.' || class.relname
-  FROM outbox_home.outbox_registry
-  JOIN pg_class AS class ON class.oid = outbox_table
-  JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE outbox_home.outbox_is_published(outbox_table, publication)
-  UNION ALL
   SELECT finding.*
   FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table),
   LATERAL (VALUES
