@@ -6,8 +6,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
  * Checks how the tables of Outbox Connect use disk space. It reports tables that are mostly empty,
- * outboxes that grow beside an old snapshot, and indexes that are invalid because their rebuild has
- * failed.
+ * and indexes that are invalid because their rebuild has failed.
  *
  * <p>Our busy tables have {@code vacuum_truncate} turned off, because truncating a table can cancel
  * queries on a standby. If such a table grows during a backlog of events, vacuum does not return
@@ -40,28 +39,6 @@ record SpaceChecks(PostgresDatabase database, Report report) {
       ORDER BY 1
       """;
 
-  /**
-   * Finds the outboxes with many dead rows, each with the oldest transaction that began before its
-   * last vacuum and is still open. A transaction of another database counts only if it has written.
-   */
-  private static final String BESIDE_OLD_SNAPSHOT =
-      """
-      SELECT format('%I.%I', schemaname, relname), pg_size_pretty(pg_total_relation_size(relid)), holder.name, holder.remedy
-      FROM pg_stat_user_tables, LATERAL (
-        SELECT * FROM (
-          SELECT format('the transaction of process %s (role %s, database %s), which began at %s', pid, usename, datname, date_trunc('second', xact_start)),
-                 format('run `SELECT pg_terminate_backend(%s)`', pid), xact_start
-          FROM pg_stat_activity
-          WHERE backend_type = 'client backend' AND (backend_xid IS NOT NULL OR backend_xmin IS NOT NULL AND datname = current_database())
-          UNION ALL
-          SELECT format('the transaction %L, which was prepared in database %s at %s', gid, database, date_trunc('second', prepared)),
-                 'have its coordinator commit it or roll it back', prepared
-          FROM pg_prepared_xacts) AS open (name, remedy, since)
-        WHERE since < greatest(last_vacuum, last_autovacuum) ORDER BY since LIMIT 1) AS holder
-      WHERE coalesce(pg_partition_root(relid), relid) = ANY (?::text[]::regclass[]) AND n_dead_tup >= 10000
-      ORDER BY 1
-      """;
-
   private record Table(String name, String size) {}
 
   void run(List<String> outboxes) throws SQLException {
@@ -84,14 +61,5 @@ record SpaceChecks(PostgresDatabase database, Report report) {
           "%1$s takes %2$s, and is nearly empty. New rows reuse that space. [Hint: to return it, run `VACUUM (TRUNCATE) %1$s` and `REINDEX TABLE CONCURRENTLY %1$s` while no standby runs pg_dump or a long query]"
               .formatted(table.name(), table.size()));
     }
-    database
-        .query(
-            BESIDE_OLD_SNAPSHOT,
-            row ->
-                "%s takes %s, and grows with every event, because vacuum has to keep its dead rows for %s. [Hint: let that transaction end, or %s]"
-                    .formatted(
-                        row.getString(1), row.getString(2), row.getString(3), row.getString(4)),
-            (Object) outboxes.toArray(String[]::new))
-        .forEach(text -> report.advise("vacuum-blocked", text));
   }
 }

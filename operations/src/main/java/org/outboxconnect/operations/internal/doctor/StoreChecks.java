@@ -38,7 +38,7 @@ final class StoreChecks {
 
   /**
    * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
-   * exit code. Another check reports an error if the schema is too old for the relay.
+   * exit code. The monitor's rules report a schema that is too old for the CDC connector.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {

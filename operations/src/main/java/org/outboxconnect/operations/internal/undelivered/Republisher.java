@@ -20,8 +20,16 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 /** Writes a quarantined event to the outbox again. */
 record Republisher(PostgresDatabase database, Outbox outbox, Corrections corrections) {
 
+  /**
+   * Deletes and returns the event's retained row. A transient row with the same ID is left to the
+   * relay, because it can belong to another event. The row is converted to JSON, because a schema
+   * that has not been upgraded lacks the column {@code transient}.
+   */
   private static final String TAKE_ROW =
-      "DELETE FROM %s WHERE id = ?::uuid RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text";
+      """
+      DELETE FROM %s AS event WHERE id = ?::uuid AND to_jsonb(event) ->> 'transient' IS DISTINCT FROM 'true'
+      RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text
+      """;
 
   /**
    * Returns the name of the SQL function with which the event is written again. The name is the
