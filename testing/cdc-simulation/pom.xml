@@ -15,32 +15,17 @@
   <dependencies>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-operations</artifactId>
+      <artifactId>outbox-connect-plugin</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-diagnosis</artifactId>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-api</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-schema</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-client</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-scan</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -51,21 +36,6 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test-support</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>me.tongfei</groupId>
-      <artifactId>progressbar</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.snakeyaml</groupId>
-      <artifactId>snakeyaml-engine</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -23,11 +23,8 @@ import org.outboxconnect.simulation.Schedule.Action;
  */
 final class CdcSimulation {
 
-  /** The multiples of this number concentrate on lost slots. */
-  static final int SLOT_LOSS_SEEDS = 8;
-
-  /** The seeds with this remainder concentrate on outages of the SMTs. */
-  private static final int SMT_OUTAGE_SEEDS = 4;
+  /** One of this many seeds concentrates on outages of the SMTs. */
+  private static final int SMT_OUTAGE_SEEDS = 8;
 
   private static final int STEPS_WITH_FAULTS = 1_500;
   private static final int MAX_STEPS_TO_DRAIN = 200_000;
@@ -38,7 +35,7 @@ final class CdcSimulation {
   private final Schedule schedule;
   private final CdcConfig config;
   private final MemoryServer server;
-  private final MemoryCopies copies;
+  private final StreamFaults faults;
   private final Operator operator;
   private final MemoryBroker broker = new MemoryBroker();
   private final Ledger ledger;
@@ -48,7 +45,6 @@ final class CdcSimulation {
   private final int interleavedPercent;
   private final List<Action> actions = new ArrayList<>();
   private MemoryStore connection;
-  private MemorySpill spill;
   private MemoryServer.Copy backup;
 
   CdcSimulation(long seed, Defect defect) {
@@ -61,9 +57,10 @@ final class CdcSimulation {
     this.server =
         new MemoryServer(
             schedule::micros, schedule.oneOf(List.of(MemoryServer.Standby.values())), defect);
-    this.copies = new MemoryCopies(server, defect);
     this.ledger = new Ledger(server, isExactlyOnce);
-    this.operator = new Operator(copies, schedule, ledger);
+    this.operator = new Operator(server, schedule, ledger);
+    this.faults = new StreamFaults(server, schedule);
+    server.onHeartbeat = ledger::checkAcknowledgedTime;
     this.worker =
         new MemoryWorker(config, this::connect, this::disconnect, broker, schedule, ledger);
     this.pageRows = schedule.between(1, 4);
@@ -71,28 +68,20 @@ final class CdcSimulation {
     schedule.note(
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
-    this.writers = new Writers(copies, schedule, ledger, parks);
-    server.heals = heals(seed);
+    this.writers = new Writers(server, schedule, ledger, parks);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
-    operator.chooseCopyAfter();
     addWork();
-    if (server.heals) {
+    if (seed % 2 != 0) {
       addFaultsOfStream();
-    } else if (seed % SLOT_LOSS_SEEDS == 0) {
-      addSlotLosses();
-    } else if (seed % SLOT_LOSS_SEEDS == SMT_OUTAGE_SEEDS) {
+    } else if (seed % SMT_OUTAGE_SEEDS == 4) {
       addSmtOutages();
     } else {
       addFaults();
-      addFaultsOfSafeguards();
+      inSomeSeeds(30, 3, this::lockTable);
+      inSomeSeeds(35, 1, faults::loseSlot);
     }
-  }
-
-  /** In the odd seeds, every event has a row that stays, and no operator repairs the slot. */
-  static boolean heals(long seed) {
-    return seed % 2 != 0;
   }
 
   static CdcConfig config(boolean parks, boolean isExactlyOnce) {
@@ -107,8 +96,7 @@ final class CdcSimulation {
     settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");
     settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
     settings.put("value.converter", "org.apache.kafka.connect.storage.StringConverter");
-    settings.put("transforms", "message,guard,outbox");
-    settings.put("transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
+    settings.put("transforms", "guard,outbox");
     settings.put("transforms.guard.type", "org.outboxconnect.smt.OutboxGuard");
     settings.put("transforms.guard.on.violation", parks ? "park" : "fail");
     settings.put("transforms.guard.payload.max.bytes", Integer.toString(Event.GUARD_LIMIT));
@@ -121,7 +109,7 @@ final class CdcSimulation {
   }
 
   private CdcStore connect() {
-    connection = new MemoryStore(copies, schedule, config, pageRows);
+    connection = new MemoryStore(server, schedule, config, pageRows);
     return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
   }
 
@@ -150,30 +138,13 @@ final class CdcSimulation {
     sometimes(3, schedule.chance(60) ? operator::resolveEvent : operator::resolveEventThatNeedsIt);
     sometimes(3, this::repairTopics);
     sometimes(4, this::releaseLock);
-    sometimes(4, this::recover);
-    sometimes(30, operator::continueRecovery);
+    sometimes(4, worker::deleteOffsetOfOtherHistory);
+    sometimes(6, faults::repair);
     sometimes(1, operator::clearGap);
-    sometimes(30, this::continueSpill);
   }
 
   private void sometimes(int weight, Runnable action) {
     actions.add(new Action(weight * schedule.oneOf(List.of(1, 2, 4)), action));
-  }
-
-  /** A gap has a period only after an acknowledged heartbeat, which other faults often prevent. */
-  private void addSlotLosses() {
-    sometimes(
-        2,
-        () -> {
-          if (server.tables().acknowledgedMicros != 0) {
-            loseSlot();
-          }
-        });
-    sometimes(10, this::recover);
-    inSomeSeeds(50, 5, operator::interruptRecovery);
-    inSomeSeeds(60, 3, operator::chooseCopyAfter);
-    inSomeSeeds(25, 2, this::lockTable);
-    inSomeSeeds(60, 3, schedule.noted("10 seconds pass", () -> schedule.blockFor(10_000)));
   }
 
   /** Two valid events of a topic are rarely parked together beside other faults. */
@@ -213,20 +184,9 @@ final class CdcSimulation {
         () -> replaceServer("promote the standby", server::promoteStandby));
   }
 
-  private void addFaultsOfSafeguards() {
-    inSomeSeeds(30, 3, this::lockTable);
-    inSomeSeeds(45, 3, this::startOrInterruptSpill);
-    inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
-    inSomeSeeds(35, 1, this::loseSlot);
-    inSomeSeeds(50, 5, operator::interruptRecovery);
-    inSomeSeeds(30, 1, operator::chooseCopyAfter);
-  }
-
   /** The faults that keep a row from arriving through the slot, or from being settled. */
   private void addFaultsOfStream() {
-    StreamFaults faults = new StreamFaults(server, schedule, ledger);
     sometimes(15, writers::finishCommit);
-    sometimes(6, faults::repair);
     sometimes(10, worker::runZombie);
     if (schedule.chance(60)) {
       addFaults();
@@ -239,6 +199,7 @@ final class CdcSimulation {
     inSomeSeeds(writers.missedPercent == 0 ? 30 : 0, 3, this::lockTable);
     inSomeSeeds(50, 1, faults::loseSlot);
     inSomeSeeds(40, 1, faults::advanceSlot);
+    inSomeSeeds(20, 1, faults::giveUpSlot);
     inSomeSeeds(40, 2, faults::breakPublication);
     inSomeSeeds(20, 2, faults::keepRows);
     inSomeSeeds(30, 2, worker::freeze);
@@ -251,18 +212,7 @@ final class CdcSimulation {
     }
   }
 
-  private void loseSlot() {
-    if (server.slot() != null) {
-      changeHistory("lose the slot", server::dropSlot);
-    }
-  }
-
   private void replaceServer(String step, Runnable fault) {
-    ledger.gaps.readGap();
-    changeHistory(step, fault);
-  }
-
-  private void changeHistory(String step, Runnable fault) {
     fault.run();
     backup = null;
     schedule.note("%s: the WAL ends at %d, %s".formatted(step, server.flushedLsn(), server.slot()));
@@ -321,44 +271,6 @@ final class CdcSimulation {
     worker.repairRestarts();
     if (broker.repairTopics()) {
       schedule.note("repair the topics");
-    }
-  }
-
-  private void recover() {
-    worker.deleteOffsetOfOtherHistory();
-    operator.recover();
-  }
-
-  private boolean isSpilling() {
-    return spill != null && spill.isRunning();
-  }
-
-  private void startOrInterruptSpill() {
-    if (isSpilling()) {
-      schedule.noted("interrupt the spill", spill::interrupt).run();
-    } else {
-      spill =
-          MemorySpill.start(server, defect != Defect.SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS)
-              .orElse(null);
-      schedule.note(spill == null ? "spill refuses" : "start a spill");
-    }
-  }
-
-  private void spillWhileStandbyIsDown() {
-    if (MemorySpill.isPossible(server) && !isSpilling()) {
-      schedule.noted("spill copies the slot's events", copies::copyFromSlot).run();
-    }
-  }
-
-  private void continueSpill() {
-    if (isSpilling()) {
-      spill.step(schedule.between(1, 10));
-      schedule.note(
-          "spill: %d rows, slot at %d"
-              .formatted(server.tables().spilled.size(), server.slot().confirmedLsn()));
-      if (!isSpilling()) {
-        copies.settle(schedule.between(1, 100));
-      }
     }
   }
 
@@ -423,32 +335,20 @@ final class CdcSimulation {
             worker::watch,
             () -> server.replicate(8),
             operator::resolveEventThatNeedsIt,
-            this::recover,
-            this::continueSpill)
+            worker::deleteOffsetOfOtherHistory,
+            faults::repair,
+            writers::finishCommit,
+            writers::endTransaction)
         .forEach(work -> actions.add(new Action(1, work)));
-    if (server.heals) {
-      actions.add(new Action(1, new StreamFaults(server, schedule, ledger)::repair));
-      actions.add(new Action(1, writers::finishCommit));
-      actions.add(new Action(1, writers::endTransaction));
-    }
-  }
-
-  private boolean isDrained() {
-    return server.slot() != null
-        && !isSpilling() // it holds the slot, and the delay phase would never let it finish
-        && !server.hasSlotSkipped()
-        && server.tables().areDrained()
-        && (!server.heals || isSettled())
-        && ledger.outstanding().isEmpty();
   }
 
   /** Whether no row is left, and the relay streams its slot again. */
-  private boolean isSettled() {
-    return server.tables().outbox.isEmpty()
-        && server.tables().unsettled.isEmpty()
+  private boolean isDrained() {
+    return server.tables().areDrained()
         && server.writers().isEmpty()
-        && server.tables().isPublished
-        && server.slotReader() != null;
+        && server.isStreamable()
+        && server.slotReader() != null
+        && ledger.outstanding().isEmpty();
   }
 
   private void checkDelays() {

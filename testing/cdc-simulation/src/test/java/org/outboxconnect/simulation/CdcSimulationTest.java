@@ -3,8 +3,6 @@ package org.outboxconnect.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class CdcSimulationTest {
 
@@ -24,13 +22,6 @@ class CdcSimulationTest {
         "%d seeds have delivered %d events, with %d duplicates%n", SEEDS, events, duplicates);
 
     assertThat(events).isGreaterThanOrEqualTo(SEEDS);
-  }
-
-  /** A discard during the reading of a fallback row, and a new copy-after beside a missing slot. */
-  @ParameterizedTest
-  @ValueSource(longs = {564, 17432})
-  void should_pass_the_rare_seeds_that_have_found_a_fault(long seed) {
-    assertThat(new CdcSimulation(seed, Defect.NONE).run().deliveredEvents()).isPositive();
   }
 
   @Test

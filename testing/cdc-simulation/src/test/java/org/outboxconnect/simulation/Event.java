@@ -14,13 +14,7 @@ record Event(
 
   enum Mode {
     TRANSIENT,
-    RETAINED,
-    WAL_MESSAGE,
-    /** A transient row that stays until the relay deletes it. */
-    STAYING;
-
-    static final List<Mode> OF_WRITE_FUNCTIONS = List.of(TRANSIENT, RETAINED, WAL_MESSAGE);
-    static final List<Mode> WITH_ROW = List.of(RETAINED, STAYING);
+    RETAINED
   }
 
   enum Payload {

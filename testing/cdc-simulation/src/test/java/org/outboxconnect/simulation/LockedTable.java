@@ -16,7 +16,7 @@ final class LockedTable implements DelayPhase.Disruption {
     this.locks = locks;
     this.table =
         schedule.oneOf(
-            List.of(Table.HEARTBEATS, Table.REGISTRY, Table.MARKS, Table.READS, Table.COPIES));
+            List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SLOTS, Table.BASELINES));
   }
 
   @Override

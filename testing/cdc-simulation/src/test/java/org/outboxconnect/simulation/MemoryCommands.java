@@ -3,14 +3,13 @@ package org.outboxconnect.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
-/** What {@code outboxctl parked} and {@code outboxctl recover} do to a {@link MemoryServer}. */
+/** What {@code outboxctl parked} does to a {@link MemoryServer}. */
 record MemoryCommands(MemoryServer server) {
 
   /** The events that an operator can retry or discard. */
@@ -47,14 +46,7 @@ record MemoryCommands(MemoryServer server) {
   private void replace(String id, UnaryOperator<Tables.HeldRow> change, Consumer<Tables> ofRow) {
     List<HeldStore.Discard> discards =
         stoppedEvents().stream().filter(row -> row.id().equals(id)).map(this::discardOf).toList();
-    server.update(
-        tables -> {
-          tables.discards.addAll(discards);
-          if (tables.isFallbackRow(id)
-              && discards.stream().anyMatch(discard -> discard.fallbackOf() != null)) {
-            MemoryFallbackStore.delete(tables.outbox.get(id).flag(), tables);
-          }
-        });
+    server.update(tables -> tables.discards.addAll(discards));
     resolve(id, change, ofRow);
   }
 
@@ -67,48 +59,23 @@ record MemoryCommands(MemoryServer server) {
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
           tables.held.values().removeIf(Objects::isNull);
-          tables.held.values().removeIf(row -> isCopyOfResolvedFallbackRow(row, id, tables));
-          tables.copies.values().removeIf(copy -> copy.id().equals(id));
+          tables.held.values().removeIf(row -> isRepeatOfResolvedRow(row, id, tables));
         });
   }
 
   private HeldStore.Discard discardOf(Tables.HeldRow row) {
     return row.isFromTable()
-        ? server.tables().heldFallbackRows.get(row.id())
+        ? server.tables().heldFromTable.get(row.id())
         : new HeldStore.Discard(row.lsn(), UUID.fromString(row.id()), null);
   }
 
-  private static boolean isCopyOfResolvedFallbackRow(Tables.HeldRow row, String id, Tables tables) {
+  private static boolean isRepeatOfResolvedRow(Tables.HeldRow row, String id, Tables tables) {
     List<HeldStore.Discard> own =
         tables.discards.stream().filter(discard -> discard.id().toString().equals(id)).toList();
     return row.id().equals(id)
         && !row.isFromTable()
         && row.state() == HeldState.QUEUED
-        && own.stream().anyMatch(discard -> discard.covers(row.lsn(), discard.fallbackOf()))
+        && own.stream().anyMatch(discard -> discard.covers(row.lsn(), discard.tableOf()))
         && own.stream().noneMatch(discard -> discard.lsn() == row.lsn());
-  }
-
-  /** The retained rows that are older than the slot, and that nothing else will send. */
-  List<Event> missedRows() {
-    Set<String> stored = server.tables().storedEvents();
-    return server.tables().outbox.values().stream()
-        .filter(row -> row.commitLsn() < server.slot().createdLsn())
-        .map(Tables.OutboxRow::event)
-        .filter(event -> !stored.contains(event.id()))
-        .toList();
-  }
-
-  /**
-   * Follows a {@link MemoryRecovery}, and waits for the fallback rows. Returns what it has resent.
-   */
-  List<Event> resend() {
-    if (server.slot() == null || !server.tables().flags().isEmpty() || missedRows().isEmpty()) {
-      return List.of();
-    }
-    List<Event> missed = missedRows();
-    MemoryServer.Transaction transaction = server.begin();
-    missed.forEach(event -> transaction.write(event, false));
-    transaction.commit();
-    return missed;
   }
 }

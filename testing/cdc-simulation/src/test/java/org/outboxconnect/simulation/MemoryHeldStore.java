@@ -104,12 +104,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         .forEach(
             (place, row) -> {
               long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
-              long rank =
-                  row.rowPosition() == null
-                      ? soFar
-                      : row.rowPosition() > baseline.position()
-                          ? Long.MAX_VALUE
-                          : row.rowPosition();
+              long rank = row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
               rankOfPlace.put(place, rank);
               highestRank.put(row.aggregate(), Math.max(soFar, rank));
               if (rank < soFar) {
@@ -152,11 +147,11 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
               Refusal.NONE,
               Tables.Failure.NONE,
               row.columns()));
-    } else if (mayMove(known.get(), before) && after.held.containsKey(known.get())) {
+    } else if (!before.held.get(known.get()).isFromTable() && after.held.containsKey(known.get())) {
       after.held.put(sequence, after.held.remove(known.get()).repeatedAs(row));
     }
     if (row.lsn() == 0 && after.held.containsKey(sequence)) {
-      after.heldFallbackRows.put(
+      after.heldFromTable.put(
           row.id(), new Discard(endOfWal, UUID.fromString(row.id()), row.table()));
     }
   }
@@ -164,34 +159,13 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   private static boolean isDiscarded(NewRow row, Tables tables) {
     return tables.discards.stream()
         .filter(discard -> discard.id().toString().equals(row.id()))
-        .anyMatch(
-            discard ->
-                row.lsn() == 0
-                    ? row.rowPosition() == null
-                        && discard.fallbackOf() != null
-                        && !tables.isFallbackRow(row.id())
-                    : discard.covers(row.lsn(), row.table()));
+        .anyMatch(discard -> row.lsn() != 0 && discard.covers(row.lsn(), row.table()));
   }
 
   private static boolean isSameEvent(HeldRow held, NewRow row) {
-    boolean mayBeSameRow =
-        held.rowPosition() == null
-            || row.rowPosition() == null
-            || held.rowPosition().equals(row.rowPosition());
     return held.id().equals(row.id())
-        && mayBeSameRow
+        && held.rowPosition().equals(row.rowPosition())
         && (row.lsn() == 0 || row.lsn() == held.lsn());
-  }
-
-  private static boolean mayMove(long sequence, Tables tables) {
-    HeldRow row = tables.held.get(sequence);
-    return !row.isFromTable()
-        && tables.held.tailMap(sequence, false).entrySet().stream()
-            .noneMatch(
-                later ->
-                    later.getKey() <= tables.lastHeldBeforeSession
-                        && later.getValue().isFallbackRow()
-                        && later.getValue().aggregate() == row.aggregate());
   }
 
   @Override

@@ -32,9 +32,6 @@ final class MemoryPendingStore implements PendingStore {
 
   @Override
   public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
-    if (!store.connected().heals) {
-      return List.of();
-    }
     store.using(Table.REGISTRY);
     if (server.tableReader != null
         && server.tableReader.isOpen()
@@ -42,10 +39,13 @@ final class MemoryPendingStore implements PendingStore {
       throw new SQLException("Another task reads the outbox", "55006");
     }
     server.tableReader = store;
-    boolean isUsable = server.slot() != null && server.tables().isPublished;
+    boolean isUsable = server.isStreamable();
     Ledger.require(
         trustsSlot || !store.hasRegistered() || !isValid() || server.hasMissedRows,
         "The sweep has found a row although the slot is healthy");
+    Ledger.require(
+        server.tables().baseline == null || isValid() || server.hadStreamFault,
+        "The baseline is void although nothing has happened to the slot");
     if (!isUsable || !trustsSlot) {
       replace(null);
     } else if (!isValid() && !isKeptByDefect()) {
@@ -57,7 +57,7 @@ final class MemoryPendingStore implements PendingStore {
     }
     Tables.StoredBaseline stored = server.tables().baseline;
     long position = stored == null ? Baseline.INFINITE : stored.position();
-    return List.of(new Baseline(MemoryServer.OUTBOX, position, position));
+    return List.of(new Baseline(MemoryServer.OUTBOX, position));
   }
 
   private boolean isValid() {
@@ -87,21 +87,6 @@ final class MemoryPendingStore implements PendingStore {
     if (!Objects.equals(baseline, server.tables().baseline)) {
       server.update(tables -> tables.baseline = baseline);
       store.schedule.note("baseline " + baseline);
-    }
-  }
-
-  @Override
-  public void recordConfirmation(long lsn) throws SQLException {
-    Tables.StoredBaseline stored = store.connected().tables().baseline;
-    if (stored != null
-        && server.slot() != null
-        && stored.confirmedLsn() >= server.slot().confirmedLsn()) {
-      long confirmed = Math.max(stored.confirmedLsn(), lsn);
-      server.update(
-          tables ->
-              tables.baseline =
-                  new Tables.StoredBaseline(
-                      stored.position(), stored.publicationVersion(), confirmed));
     }
   }
 
@@ -177,16 +162,17 @@ final class MemoryPendingStore implements PendingStore {
     return new Events(
         count,
         rows.stream()
-            .map(event -> events.fallbackRow(table, Wire.columnsOf(event), offset))
+            .map(event -> events.storedRow(table, Wire.columnsOf(event), offset))
             .<SourceRecord>map(
                 change -> new CdcEvent(change, outbox.plainName(), CdcEvent.Source.TABLE))
             .toList());
   }
 
   @Override
-  public void repairSlot() throws SQLException {
-    if (store.connected().tables().isPublished) {
+  public boolean repairSlot() throws SQLException {
+    if (store.connected().tables().isPublished && !server.tables().isDropped) {
       server.beginCreatingSlot();
     }
+    return false; // The slot appears at a later step, and the session's next check finds it.
   }
 }

@@ -5,13 +5,14 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
@@ -27,16 +28,14 @@ final class MemoryServer {
    * A record of the WAL that a slot decodes.
    *
    * @param event null for a heartbeat
-   * @param relation null for a logical decoding message
    * @param message null if the slot leaves the change out
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Change(long lsn, Event event, byte[] relation, byte[] message) {}
+  record Change(long lsn, Event event, byte[] message) {}
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
       long id,
-      long beginMicros,
       long micros,
       long startLsn,
       long endLsn,
@@ -48,8 +47,7 @@ final class MemoryServer {
     }
   }
 
-  /** The events that committed before {@code createdLsn} were never in this slot. */
-  record SlotState(long createdLsn, long confirmedLsn) {}
+  record SlotState(long confirmedLsn) {}
 
   /** A copy of the server's files. Its slot is null if it has none. */
   record Copy(List<Commit> commits, SlotState slot) {}
@@ -65,10 +63,7 @@ final class MemoryServer {
   /** An open transaction. */
   final class Transaction {
     private final long id = ++lastTransactionId;
-    private final long beginMicros = micros();
     private final List<Change> changes = new ArrayList<>();
-    private final Map<Event, Flag> rows = new LinkedHashMap<>();
-    private final Map<Long, Event> copies = new LinkedHashMap<>();
 
     /** Whether the slot misses its rows, without any sign in the catalog. */
     boolean isMissed;
@@ -85,48 +80,25 @@ final class MemoryServer {
 
     private void insert(long lsn, Event event) {
       lastPosition = Math.max(lastPosition, event.number());
-      boolean isDecoded = !isMissed && tables().isPublished;
-      changes.add(new Change(lsn, event, Wire.OUTBOX, isDecoded ? Wire.row(event) : null));
+      byte[] message =
+          tables().isPublished
+              ? Wire.row(event)
+              : tables().hasPartialColumns ? Wire.partialRow(event) : null;
+      changes.add(new Change(lsn, event, isMissed ? null : message));
     }
 
-    /** Writes as the function for the event's mode does. */
-    void write(Event event, boolean asFallbackRow) {
-      if (event.mode() == Event.Mode.WAL_MESSAGE && !asFallbackRow) {
-        changes.add(
-            new Change(append() + RECORD_BYTES, event, null, Wire.message(event, endOfWal)));
-        append();
-        return;
-      }
+    void write(Event event) {
       insert(append(), event);
-      if (asFallbackRow) {
-        rows.put(event, new Flag(OUTBOX, append(), event.number(), event.id()));
-      } else if (Event.Mode.WITH_ROW.contains(event.mode())) {
-        rows.put(event, null);
-      }
     }
 
-    /** Stores a safety copy of the event that it has just written. */
-    void storeCopy(Event event) {
-      copies.put(append(), event);
-    }
-
-    /** Inserts a safety copy as a fallback row. */
-    void restore(Event event, long flagLsn, long position) {
-      changes.add(new Change(append(), event, Wire.OUTBOX, Wire.row(event)));
-      rows.put(event, new Flag(OUTBOX, flagLsn, position, event.id()));
-    }
-
-    /** Inserts retained rows that share an LSN, as {@code COPY} does. */
+    /** Inserts rows that share an LSN, as {@code COPY} does. */
     void copy(List<Event> events) {
       long lsn = append();
-      for (Event event : events) {
-        insert(lsn, event);
-        rows.put(event, null);
-      }
+      events.forEach(event -> insert(lsn, event));
     }
 
     void writeHeartbeat() {
-      changes.add(new Change(append(), null, Wire.HEARTBEATS, Wire.heartbeat()));
+      changes.add(new Change(append(), null, Wire.heartbeat()));
     }
 
     Commit commit() {
@@ -141,19 +113,25 @@ final class MemoryServer {
       open.remove(this);
       Tables after = tables().copy();
       update.accept(after);
-      after.copies.putAll(copies);
       long start = append();
-      rows.forEach(
-          (event, flag) ->
-              after.outbox.put(event.rowId(), new Tables.OutboxRow(event, flag, start)));
-      Commit commit = new Commit(id, beginMicros, micros(), start, endOfWal, changes, after);
+      changes.stream()
+          .map(Change::event)
+          .filter(Objects::nonNull)
+          .forEach(event -> after.outbox.put(event.rowId(), new Tables.OutboxRow(event, start)));
+      Commit commit = new Commit(id, micros(), start, endOfWal, changes, after);
       commits.add(commit);
       return commit;
     }
   }
 
-  /** Whether the relay reads rows from the table, and repairs its slot. */
-  boolean heals;
+  /** Whether the slot, the publication or the server's history has ever changed. */
+  boolean hadStreamFault;
+
+  /** Gets the acknowledged time of each heartbeat. */
+  LongConsumer onHeartbeat = micros -> {};
+
+  /** The reasons of every possible gap that was ever recorded. */
+  final List<String> gapReasons = new ArrayList<>();
 
   /** Whether a trigger keeps the rows that the relay tries to settle. */
   boolean keepsRows;
@@ -179,18 +157,17 @@ final class MemoryServer {
 
   final Defect defect;
   final Standby standby;
-  final MemoryGaps gaps;
   final TableLocks locks = new TableLocks();
 
   private final LongSupplier clock;
   private final Map<Transaction, Integer> open = new LinkedHashMap<>();
   private List<Commit> commits =
-      new ArrayList<>(List.of(new Commit(0, 0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
+      new ArrayList<>(List.of(new Commit(0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
   private long endOfWal = RECORD_BYTES;
   private long lastTransactionId;
   private int starts;
   private int timeline = 1;
-  private SlotState slot = new SlotState(RECORD_BYTES, RECORD_BYTES);
+  private SlotState slot = new SlotState(RECORD_BYTES);
   private SlotState slotOnDisk = slot;
   private Object slotReader;
   private long standbyLsn = RECORD_BYTES;
@@ -200,7 +177,6 @@ final class MemoryServer {
     this.clock = clock;
     this.standby = standby;
     this.defect = defect;
-    this.gaps = new MemoryGaps(this, defect);
   }
 
   long micros() {
@@ -223,8 +199,7 @@ final class MemoryServer {
     return transaction;
   }
 
-  /** As {@code outbox_open_transactions}. */
-  List<Transaction> openTransactions() {
+  private List<Transaction> openTransactions() {
     open.values().removeIf(startsAtBegin -> startsAtBegin != starts);
     return open.keySet().stream().filter(transaction -> !transaction.changes.isEmpty()).toList();
   }
@@ -271,12 +246,7 @@ final class MemoryServer {
         .toList();
   }
 
-  /** The latest that {@code restart_lsn} can be: no transaction in the slot has written before. */
-  long restartLsn() {
-    return restartLsnOf(slot);
-  }
-
-  /** The same after a crash. PostgreSQL saves the slot whenever it raises {@code restart_lsn}. */
+  /** The latest that {@code restart_lsn} can be after a crash. PostgreSQL saves the slot with it. */
   long savedRestartLsn() {
     return slotOnDisk == null ? 0 : restartLsnOf(slotOnDisk);
   }
@@ -309,15 +279,22 @@ final class MemoryServer {
   }
 
   void confirm(long lsn) {
-    slot = new SlotState(slot.createdLsn, Math.max(slot.confirmedLsn, lsn));
+    slot = new SlotState(Math.max(slot.confirmedLsn, lsn));
   }
 
-  /** Whether something else than the connector or a spill has moved the slot. */
-  boolean hasSlotSkipped() {
-    return slot != null && tables().announcedLsn != 0 && slot.confirmedLsn > tables().announcedLsn;
+  /** Whether the slot exists and may be used, and its publication is right. */
+  boolean isStreamable() {
+    return slot != null && tables().isPublished && !tables().isDropped;
+  }
+
+  /** As {@code outbox_note_gap}. */
+  void noteGap(String reason) {
+    gapReasons.add(reason);
+    update(tables -> tables.hasGap = true);
   }
 
   void dropSlot() {
+    hadStreamFault = true;
     slot = null;
     slotOnDisk = null;
     standbySlot = null;
@@ -326,7 +303,7 @@ final class MemoryServer {
 
   void createSlot() {
     update(tables -> {}); // a new slot starts after a record of its own
-    slot = new SlotState(endOfWal, endOfWal);
+    slot = new SlotState(endOfWal);
     slotOnDisk = slot;
   }
 
@@ -348,6 +325,7 @@ final class MemoryServer {
 
   /** Another program ends the reader's connection, and moves the slot to the end of the WAL. */
   void advanceSlot() {
+    hadStreamFault = true;
     slotReader = null;
     confirm(flushedLsn());
   }
@@ -422,6 +400,7 @@ final class MemoryServer {
   /** The LSNs and transaction IDs after the copy's last commit are used again. */
   private void startFrom(Copy copy) {
     starts++;
+    hadStreamFault = true;
     invisible.clear();
     locking.clear();
     awaitedBySlot = null;

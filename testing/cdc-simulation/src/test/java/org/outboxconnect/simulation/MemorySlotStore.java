@@ -3,6 +3,7 @@ package org.outboxconnect.simulation;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.simulation.TableLocks.Table;
 
@@ -32,17 +33,32 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
 
   @Override
   public void recordConfirmation(long lsn) throws SQLException {
-    if (store.using(Table.REGISTRY, Table.READS).slot() != null) {
-      store.server.update(tables -> store.server.gaps.announce(tables, lsn));
+    MemoryServer server = store.using(Table.REGISTRY, Table.BASELINES);
+    Tables.StoredBaseline stored = server.tables().baseline;
+    if (stored != null
+        && server.slot() != null
+        && stored.confirmedLsn() >= server.slot().confirmedLsn()) {
+      long confirmed = Math.max(stored.confirmedLsn(), lsn);
+      server.update(
+          tables ->
+              tables.baseline =
+                  new Tables.StoredBaseline(
+                      stored.position(), stored.publicationVersion(), confirmed));
     }
   }
 
   @Override
-  public void advanceTo(long lsn) throws SQLException {
-    if (lsn < idlePosition()) {
-      throw new SQLException("The slot is beyond that LSN", "55000");
+  public Moment observe() throws SQLException {
+    MemoryServer server = store.connected();
+    if (server.slotReader() == null) {
+      throw new InactiveSlotException("outbox");
     }
-    store.server.confirm(Math.min(lsn, store.server.flushedLsn()));
+    return new Moment(server.endOfWal(), server.micros(), server.tables().publicationVersion);
+  }
+
+  @Override
+  public long currentMicros() throws SQLException {
+    return store.connected().micros();
   }
 
   @Override
@@ -50,15 +66,15 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
     throw new AssertionError("This slot is always decodable");
   }
 
-  /** No simulated operator retires a slot. */
+  /** The simulated database never moves to a server with another WAL. */
   @Override
-  public boolean precedesRetirement(Position position) {
+  public boolean precedesDrop(Position position) {
     return false;
   }
 
   @Override
   public void reportGap(String reason) throws SQLException {
-    store.connected().gaps.note(reason);
+    store.connected().noteGap(reason);
   }
 
   @Override
@@ -74,11 +90,5 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   @Override
   public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
     return store.connected().isStandbyBehind(lsn) ? Optional.of("standby") : Optional.empty();
-  }
-
-  @Override
-  public boolean awaitStandbys(String installation) throws SQLException {
-    // Under load, a standby that lags by more than this wait is never in time.
-    return standbyBehind(installation, Long.MAX_VALUE).isEmpty();
   }
 }

@@ -4,7 +4,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -12,18 +11,15 @@ import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 import org.outboxconnect.simulation.TableLocks.Table;
 
 /** A connection to a {@link MemoryServer}. {@link StoreContractTest} keeps it like PostgreSQL's. */
-final class MemoryStore implements CdcStore, Catalog, Probes {
+final class MemoryStore implements CdcStore, Catalog {
 
   static final Findings FINDINGS =
       new Findings(
@@ -31,7 +27,8 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
           Set.of("public"),
           List.of("public"),
           List.of(),
-          List.of());
+          List.of(),
+          null);
 
   final MemoryServer server;
   final Schedule schedule;
@@ -40,7 +37,6 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   /** Small, so that few events reach every boundary. */
   final int pageRows;
 
-  private final MemoryCopies copies;
   private final int serverStarts;
   private boolean isClosed;
   private boolean hasRegistered;
@@ -49,9 +45,8 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   /** The end of the WAL when the first of the current series of checks was skipped. */
   private long uncheckedFromLsn = Long.MAX_VALUE;
 
-  MemoryStore(MemoryCopies copies, Schedule schedule, CdcConfig config, int pageRows) {
-    this.copies = copies;
-    this.server = copies.server();
+  MemoryStore(MemoryServer server, Schedule schedule, CdcConfig config, int pageRows) {
+    this.server = server;
     this.schedule = schedule;
     this.config = config;
     this.pageRows = pageRows;
@@ -114,47 +109,36 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   @Override
   public Findings register() throws SQLException {
     uncheckedFromLsn = Math.min(uncheckedFromLsn, connected().endOfWal());
-    using(Table.REGISTRY, Table.MARKS);
+    using(Table.REGISTRY, Table.SLOTS);
     uncheckedFromLsn = Long.MAX_VALUE;
-    if (connected().slot() == null) {
-      throw new Problem.Blocked(new Problem("slot.name", "the slot does not exist", "recover it"));
-    } else if (!server.tables().isPublished) {
-      throw new Problem.Blocked(new Problem("publication.name", "it lacks the outbox", "add it"));
+    int registered = connected().tables().registeredTimeline;
+    if (registered != server.timeline()) {
+      server.update(tables -> tables.registeredTimeline = server.timeline());
+      if (registered != 0) {
+        server.noteGap("the server was promoted");
+      }
     }
-    hasRegistered = true;
-    server.gaps.register();
-    List<String> rejectedOffsets =
-        server.gaps.reasons.stream().filter(gap -> gap.startsWith("the stored offset")).toList();
+    hasRegistered = server.isStreamable();
     return new Findings(
         FINDINGS.installationOfOutbox(),
         FINDINGS.activeInstallations(),
         FINDINGS.heartbeatInstallations(),
         List.of(),
-        rejectedOffsets);
+        server.gapReasons.stream().filter(gap -> gap.startsWith("the stored offset")).toList(),
+        hasRegistered ? null : new Problem("slot.name", "it cannot be streamed", "repair it"));
   }
 
   @Override
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
-    if (using(Table.HEARTBEATS).slot() == null) {
-      throw new SQLException("The slot does not exist", "42704");
-    }
-    copies.beat(acknowledgedMicros);
-  }
-
-  @Override
-  public CopiesLeft settleCopies(Findings findings) throws SQLException {
-    using(Table.REGISTRY, Table.COPIES);
-    return copies.settle(pageRows);
+    using(Table.HEARTBEATS).onHeartbeat.accept(acknowledgedMicros);
+    MemoryServer.Transaction transaction = server.begin();
+    transaction.writeHeartbeat();
+    transaction.commit();
   }
 
   @Override
   public SlotStore slot() {
     return new MemorySlotStore(this);
-  }
-
-  @Override
-  public FallbackStore fallbackRows() {
-    return new MemoryFallbackStore(this);
   }
 
   @Override
@@ -173,35 +157,12 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
         .update(
             tables -> {
               tables.heldSession = session;
-              tables.lastHeldBeforeSession = tables.lastHeld;
-              if (server.slot() != null && tables.spilled.isEmpty()) {
+              if (server.slot() != null) {
                 tables.discards.removeIf(discard -> discard.lsn() < server.savedRestartLsn());
               }
               tables.discards.removeIf(discard -> discard.lsn() > server.endOfWal());
             });
     return new MemoryHeldStore(this, session);
-  }
-
-  @Override
-  public SpillStore takeSpilled(Findings findings, String session, Position stored)
-      throws SQLException {
-    connected()
-        .update(
-            tables -> {
-              tables.hasSpillReader = true;
-              tables.spillSession = session;
-              if (!tables.spilled.isEmpty()) {
-                tables.staleOffsetMicros = stored.commitMicros();
-              }
-            });
-    Tables tables = server.tables();
-    SpillStore.State state =
-        new SpillStore.State(
-            "public",
-            tables.staleOffsetMicros == stored.commitMicros(),
-            Long.MIN_VALUE,
-            tables.lastSpilledTransaction);
-    return new MemorySpillStore(this, session, state);
   }
 
   @Override
@@ -228,14 +189,6 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   }
 
   @Override
-  public List<String> installations() {
-    return FINDINGS.heartbeatInstallations();
-  }
-
-  @Override
-  public void findInstallations() {}
-
-  @Override
   public Map<String, Column> columns(String schema, String table) {
     return Column.OF_AN_OUTBOX;
   }
@@ -249,30 +202,4 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   public boolean isCopy(String schema, String table, long transactionId) {
     return false;
   }
-
-  @Override
-  public double messagesUntilMicros(String prefix) {
-    return Double.POSITIVE_INFINITY;
-  }
-
-  // The server decodes every row, so no probe is needed.
-
-  @Override
-  public Probes probes() {
-    return this;
-  }
-
-  @Override
-  public void beginRound() {}
-
-  @Override
-  public boolean noteRow(SourceRecord record, Position position) {
-    return true;
-  }
-
-  @Override
-  public void noteHeartbeat(Position position) {}
-
-  @Override
-  public void endRoundIfDue(long startLsn) {}
 }

@@ -1,7 +1,6 @@
 package org.outboxconnect.simulation;
 
 import java.util.List;
-import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 
@@ -10,7 +9,6 @@ class MemoryStoreTest extends StoreContractTest {
   private final Schedule schedule = new Schedule(1);
   private final MemoryServer server =
       new MemoryServer(schedule::micros, MemoryServer.Standby.NONE, Defect.NONE);
-  private final MemoryCopies copies = new MemoryCopies(server, Defect.NONE);
   private final MemoryCommands commands = new MemoryCommands(server);
   private final CdcConfig config = CdcSimulation.config(true, false);
 
@@ -21,19 +19,14 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   CdcStore connect() {
-    return new MemoryStore(copies, schedule, config, 100);
+    return new MemoryStore(server, schedule, config, 100);
   }
 
   @Override
   void write(List<Event> events) {
     MemoryServer.Transaction transaction = server.begin();
-    events.forEach(event -> copies.write(transaction, event));
+    events.forEach(transaction::write);
     transaction.commit();
-  }
-
-  @Override
-  void copyEveryEvent() {
-    copies.setCopyAfter(CopyAfter.ZERO);
   }
 
   @Override
@@ -42,18 +35,9 @@ class MemoryStoreTest extends StoreContractTest {
   }
 
   @Override
-  boolean spill() {
-    Optional<MemorySpill> spill = MemorySpill.start(server, true);
-    while (spill.isPresent() && spill.get().isRunning()) {
-      spill.get().step(1);
-    }
-    return spill.isPresent();
-  }
-
-  @Override
-  void recover() {
-    new MemoryRecovery(copies).finish();
-    commands.resend();
+  void advanceSlot(long lsn) {
+    server.hadStreamFault = true;
+    server.confirm(lsn);
   }
 
   @Override
@@ -73,6 +57,6 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   boolean hasGap() {
-    return server.tables().gap != null;
+    return server.tables().hasGap;
   }
 }

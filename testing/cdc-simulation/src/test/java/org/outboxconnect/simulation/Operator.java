@@ -6,22 +6,19 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.simulation.Schedule.Action;
 
-/** Resolves parked events, recovers the slot, clears gaps and changes when writers copy. */
+/** Resolves parked events, and clears gaps. */
 final class Operator {
 
-  private final MemoryCopies copies;
   private final MemoryServer server;
   private final MemoryCommands commands;
   private final Schedule schedule;
   private final Ledger ledger;
-  private MemoryRecovery recovery;
 
   /** Gets the ID of each event before it is resolved. */
   Consumer<String> beforeResolving = id -> {};
 
-  Operator(MemoryCopies copies, Schedule schedule, Ledger ledger) {
-    this.copies = copies;
-    this.server = copies.server();
+  Operator(MemoryServer server, Schedule schedule, Ledger ledger) {
+    this.server = server;
     this.commands = new MemoryCommands(server);
     this.schedule = schedule;
     this.ledger = ledger;
@@ -66,60 +63,10 @@ final class Operator {
     stopped.forEach(row -> ledger.discarded(row.eventId(), rows.size() == 1));
   }
 
-  void recover() {
-    if (server.heals) {
-      return; // The relay needs no operator for its slot.
-    } else if (isRecovering()) {
-      continueRecovery();
-    } else if (server.slot() != null) {
-      commands.resend().forEach(event -> schedule.note("resend #" + event.number()));
-    } else if (schedule.chance(30)) {
-      recreateSlotByHand();
-    } else {
-      schedule.note("start a recovery");
-      recovery = new MemoryRecovery(copies);
-    }
-  }
-
-  private void recreateSlotByHand() {
-    // Only a connector's record of its position reveals a slot that was replaced without this call.
-    if (server.tables().announcedLsn == 0 || schedule.chance(30)) {
-      schedule.note("call outbox_slot_gone");
-      copies.slotGone();
-    }
-    schedule.note("recreate the slot by hand");
-    server.createSlot();
-  }
-
-  void continueRecovery() {
-    if (isRecovering()) {
-      MemoryRecovery.Stage stage = recovery.step(schedule.between(1, 4));
-      schedule.note("recovery: " + stage + ", copies left: " + server.tables().copies.size());
-    }
-  }
-
-  void interruptRecovery() {
-    if (isRecovering()) {
-      schedule.note("interrupt the recovery");
-      recovery = null;
-    }
-  }
-
-  private boolean isRecovering() {
-    return recovery != null && recovery.isRunning();
-  }
-
   void clearGap() {
-    if (server.tables().gap != null) {
-      schedule.note("clear " + server.tables().gap);
-      ledger.gaps.readGap();
-      server.gaps.clear();
+    if (server.tables().hasGap) {
+      schedule.note("clear the gap");
+      server.update(tables -> tables.hasGap = false);
     }
-  }
-
-  void chooseCopyAfter() {
-    CopyAfter setting = schedule.oneOf(List.of(CopyAfter.values()));
-    schedule.note("set copy-after to " + setting.text + " at " + server.micros());
-    copies.setCopyAfter(setting);
   }
 }

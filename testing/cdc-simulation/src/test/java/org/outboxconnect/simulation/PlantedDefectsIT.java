@@ -18,12 +18,9 @@ class PlantedDefectsIT {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void should_catch(Defect defect) {
     Throwable failure = null;
-    long seed = defect.needsHealing() ? -1 : 0;
-    // The other defects that name a symptom show in the seeds that lose slots.
-    int stride =
-        defect.needsHealing() || defect.symptom.isEmpty() ? 2 : CdcSimulation.SLOT_LOSS_SEEDS;
+    long seed = 0;
     while (!shows(failure, defect) && seed < MAX_SEEDS_PER_DEFECT) {
-      seed += stride;
+      seed++;
       failure = catchThrowable(new CdcSimulation(seed, defect)::run);
     }
 

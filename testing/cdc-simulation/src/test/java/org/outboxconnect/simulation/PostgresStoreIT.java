@@ -1,17 +1,11 @@
 package org.outboxconnect.simulation;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.io.BufferedReader;
-import java.io.PrintWriter;
-import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,9 +16,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.operations.internal.Outboxctl;
-import org.outboxconnect.operations.internal.cli.Terminal;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
@@ -64,25 +58,43 @@ class PostgresStoreIT extends StoreContractTest {
 
   @Override
   CdcConfig config() {
-    return PostgresCalls.config(server, database);
+    Map<String, String> settings = new HashMap<>(CdcSimulation.config(true, false).given());
+    settings.put("database.hostname", server.host());
+    settings.put("database.port", Integer.toString(server.port()));
+    settings.put("database.dbname", database);
+    settings.put("database.user", server.user());
+    settings.put("database.password", server.password());
+    return new CdcConfig(settings);
   }
 
   @Override
   CdcStore connect() throws SQLException {
-    return PostgresCalls.connect(config());
+    CdcConfig config = config();
+    return new PostgresCdcStore(
+        config, (connection, catalog, origin) -> DirectStream.start(config, catalog, origin));
   }
 
   @Override
   void write(List<Event> events) throws SQLException {
     holds(
         events.stream()
-            .map(PostgresCalls::writing)
+            .map(PostgresStoreIT::writing)
             .collect(Collectors.joining(", ", "SELECT true, ", "")));
   }
 
+  private static String writing(Event event) {
+    return "%s('%s', '%s', 'Changed', '%s', id => '%s')"
+        .formatted(
+            event.mode() == Event.Mode.TRANSIENT ? "outbox_write" : "outbox_append",
+            event.aggregateType(),
+            event.aggregateId(),
+            event.payload().json,
+            event.id());
+  }
+
   @Override
-  void copyEveryEvent() throws SQLException {
-    holds("SELECT true, outbox_set_copy_after('0s')");
+  void advanceSlot(long lsn) throws SQLException {
+    holds("SELECT true, pg_replication_slot_advance('outbox', '0/0'::pg_lsn + %d)".formatted(lsn));
   }
 
   @Override
@@ -95,16 +107,6 @@ class PostgresStoreIT extends StoreContractTest {
               "SELECT count(pg_drop_replication_slot(slot_name)) > 0 FROM pg_replication_slots WHERE NOT active");
           return holds("SELECT count(*) = 0 FROM pg_replication_slots");
         });
-  }
-
-  @Override
-  boolean spill() {
-    return outboxctl("spill", "--yes", "--wait", "1s") == 0;
-  }
-
-  @Override
-  void recover() {
-    assertThat(outboxctl("recover", "--yes")).isZero();
   }
 
   @Override
@@ -134,29 +136,5 @@ class PostgresStoreIT extends StoreContractTest {
         ResultSet result = statement.executeQuery(query)) {
       return result.next() && result.getBoolean(1);
     }
-  }
-
-  private int outboxctl(String... arguments) {
-    String url =
-        "postgres://%s:%s@%s:%d/%s"
-            .formatted(server.user(), server.password(), server.host(), server.port(), database);
-    PrintWriter log = new PrintWriter(System.out, true, UTF_8);
-    Terminal terminal =
-        new Terminal(
-            new BufferedReader(new StringReader("")),
-            log,
-            log,
-            false,
-            Map.of(
-                "OUTBOXCTL_URL",
-                url,
-                "OUTBOXCTL_CONNECT",
-                "",
-                "OUTBOXCTL_BOOTSTRAP_SERVER",
-                "",
-                "HOME",
-                "/nonexistent"),
-            Clock.systemUTC());
-    return Outboxctl.run(terminal, arguments);
   }
 }

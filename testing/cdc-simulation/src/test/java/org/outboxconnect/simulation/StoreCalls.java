@@ -9,12 +9,10 @@ import java.util.Set;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /** Wraps a store, so that anything can happen before and after each call to the database. */
 record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
@@ -39,14 +37,12 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
   private static final List<Class<?>> PORTS =
       List.of(
           SlotStore.class,
-          FallbackStore.class,
           PendingStore.class,
           SettleStore.class,
           HeldStore.class,
-          SpillStore.class,
           ChangeStream.class);
 
-  private static final Set<String> NOTED = Set.of("advanceTo", "parkRefused", "reportGap");
+  private static final Set<String> NOTED = Set.of("parkRefused", "reportGap");
 
   <T> T wrap(Class<T> port, Object target) {
     return port.cast(

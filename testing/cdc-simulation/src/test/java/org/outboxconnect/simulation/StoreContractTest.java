@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,24 +18,27 @@ import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.connect.internal.cdc.store.SettleStore;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.simulation.Event.Mode;
 import org.outboxconnect.stack.process.Wait;
 
-/** What the simulation assumes about PostgreSQL and outboxctl. Both implementations must pass. */
+/** What the simulation assumes about PostgreSQL. Both implementations must pass. */
 abstract class StoreContractTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final OutboxName OUTBOX = MemoryServer.OUTBOX;
   private static final long A = 1;
   private static final long B = 2;
 
@@ -47,17 +51,12 @@ abstract class StoreContractTest {
 
   abstract CdcStore connect() throws SQLException;
 
-  /** In one transaction. Without a slot, transient events and messages become fallback rows. */
+  /** In one transaction. */
   abstract void write(List<Event> events) throws SQLException;
-
-  abstract void copyEveryEvent() throws SQLException;
 
   abstract void dropSlot() throws SQLException;
 
-  /** Returns false if the command refuses. */
-  abstract boolean spill();
-
-  abstract void recover();
+  abstract void advanceSlot(long lsn) throws SQLException;
 
   abstract void retry(String id) throws SQLException;
 
@@ -86,7 +85,7 @@ abstract class StoreContractTest {
   @Test
   void should_stream_each_mode_in_order_until_it_is_confirmed() throws Exception {
     beginSession();
-    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.WAL_MESSAGE)));
+    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.TRANSIENT)));
     write(List.of(event(3, Mode.RETAINED)));
     ChangeStream stream = stream();
     List<SourceRecord> first = read(stream);
@@ -96,15 +95,11 @@ abstract class StoreContractTest {
     beginSession();
     Position third = Position.of(first.get(2));
     assertThat(store.slot().contains(third)).isTrue();
-    assertThat(
-            store
-                .slot()
-                .contains(
-                    Position.endOf(
-                        third.transactionId(), third.commitMicros() + 1, third.commitLsn())))
-        .isFalse();
+    Map<String, Object> ofOtherHistory = new HashMap<>(third);
+    ofOtherHistory.put("ts_usec", third.commitMicros() + 1);
+    assertThat(store.slot().contains(Position.of(ofOtherHistory))).isFalse();
     store.slot().recordConfirmation(third.commitLsn());
-    store.slot().advanceTo(third.commitLsn());
+    advanceSlot(third.commitLsn());
 
     assertThat(store.slot().contains(Position.of(first.get(1)))).isFalse();
     List<SourceRecord> again = read(stream());
@@ -115,18 +110,26 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void should_report_a_gap_if_the_slot_has_moved_without_a_record_of_it() throws Exception {
+  void should_replace_the_baseline_only_if_the_slot_has_moved_without_a_record_of_it()
+      throws Exception {
     beginSession();
+    List<Baseline> first = store.pendingRows().baselines(true);
     write(List.of(event(1, Mode.TRANSIENT)));
-    store.slot().advanceTo(store.slot().flushedLsn());
+    long lsn = store.slot().flushedLsn();
+    store.slot().recordConfirmation(lsn);
+    advanceSlot(lsn);
+    assertThat(store.pendingRows().baselines(true)).isEqualTo(first);
 
-    beginSession();
+    write(List.of(event(2, Mode.TRANSIENT)));
+    advanceSlot(store.slot().flushedLsn());
 
-    assertThat(hasGap()).isTrue();
+    store.register();
+    assertThat(store.pendingRows().baselines(true)).map(Baseline::position).containsExactly(2L);
+    assertThat(hasGap()).isFalse();
   }
 
   @Test
-  void should_move_a_repeated_event_to_the_end_unless_an_inherited_fallback_row_is_behind_it()
+  void should_move_a_repeated_event_to_the_end_unless_it_was_read_from_the_table()
       throws Exception {
     beginSession();
     HeldStore earlier = held();
@@ -142,9 +145,9 @@ abstract class StoreContractTest {
 
     assertThat(held.page(0))
         .extracting(HeldStore.Row::sequence, row -> row.columns().texts().get(0))
-        .containsExactly(tuple(1L, "1"), tuple(2L, "2"), tuple(4L, "4"), tuple(7L, "3"));
+        .containsExactly(tuple(2L, "2"), tuple(4L, "4"), tuple(5L, "1"), tuple(7L, "3"));
     assertThat(held.lastSequence()).isEqualTo(7);
-    held.delete(List.of(1L, 2L));
+    held.delete(List.of(2L, 5L));
     assertThat(held.heldAmong(new long[] {A, B})).containsExactly(B);
     Set<Long> aggregates = new HashSet<>();
     held.forEachAggregate(aggregates::add);
@@ -243,7 +246,7 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void should_omit_the_slots_copy_of_a_discarded_fallback_row_but_not_an_earlier_replay()
+  void should_omit_the_slots_copy_of_a_discarded_event_from_the_table_but_not_an_earlier_replay()
       throws Exception {
     beginSession();
     HeldStore held = held();
@@ -266,24 +269,18 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void should_delete_the_flag_of_a_fallback_row_that_was_parked_and_then_discarded()
-      throws Exception {
+  void should_settle_the_row_of_an_event_that_was_parked_and_then_discarded() throws Exception {
     beginSession();
-    dropSlot();
     write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.TRANSIENT)));
-    recover();
-    beginSession();
     HeldStore held = held();
     held.append(List.of(queued(1, 0, A)));
     held.parkRefused(1, "order", "DataException");
+    assertThat(waiting()).map(RowKey::position).containsExactly(2L);
 
     discard(event(1, Mode.TRANSIENT).id());
 
-    assertThat(store.fallbackRows().flags(0).flags())
-        .map(flag -> Event.numberOf(flag.id()))
-        .containsExactly(2);
-    held.append(List.of(queued(1, 0, A), queued(2, 0, A))); // it had read both before the discard
-    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(3L);
+    assertThat(waiting()).map(RowKey::position).containsExactly(2L);
+    assertThat(held.page(0)).isEmpty();
   }
 
   private static List<UUID> ids(int... numbers) {
@@ -315,118 +312,35 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void should_spill_exactly_what_the_slot_would_have_streamed() throws Exception {
-    beginSession();
-    assertThat(spill()).as("before a connector has offered to send them").isFalse();
-    SpillStore earlier = spilled(Position.NONE);
-    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.WAL_MESSAGE)));
-    write(List.of(event(3, Mode.RETAINED)));
-    ChangeStream stream = stream();
-    List<SourceRecord> streamed = read(stream);
-    stream.close();
-    Wait.require("an idle slot", TIMEOUT, () -> catchThrowable(store.slot()::idlePosition) == null);
-
-    assertThat(spill()).isTrue();
-    assertThat(spill()).as("again").isTrue();
-
-    assertThatThrownBy(() -> earlier.page(Long.MIN_VALUE)).isInstanceOf(SQLException.class);
-    beginSession();
-    Position third = Position.of(streamed.get(2));
-    SpillStore spills = spilled(third);
-    List<SpillStore.Row> rows = spills.page(Long.MIN_VALUE);
-    assertThat(rows)
-        .extracting(SpillStore.Row::lsn)
-        .hasSize(4)
-        .startsWith(
-            streamed.stream().map(change -> Position.of(change).lsn()).toArray(Long[]::new));
-    assertThat(rows)
-        .extracting(row -> row.relation() != null, row -> row.change() != null)
-        .containsExactly(
-            tuple(true, true), tuple(false, true), tuple(true, true), tuple(false, false));
-    assertThat(spills.state().isOffsetStale()).isTrue();
-    assertThat(spills.state().lastSpilled().transactionId())
-        .isEqualTo(rows.get(3).transaction().id());
-    assertThat(store.slot().idlePosition())
-        .isGreaterThanOrEqualTo(spills.state().lastSpilled().commitLsn());
-    assertThat(spills.sequenceOf(third)).hasValue(rows.get(2).sequence());
-    assertThat(read(stream())).isEmpty();
-    assertThat(hasGap()).isFalse();
-
-    long last = rows.get(3).sequence();
-    assertThat(spills.delete(Long.MIN_VALUE, last)).isEqualTo(new SpillStore.Deleted(last, 3));
-    assertThat(spilled(third).state().isOffsetStale()).as("until Connect stores another").isTrue();
-    assertThat(spilled(Position.NONE).state().isOffsetStale()).isFalse();
-  }
-
-  @Test
-  void should_keep_fallback_rows_without_a_slot_and_report_the_gap_at_its_recovery()
-      throws Exception {
+  void should_supply_and_settle_the_rows_of_a_lost_slot_without_a_gap() throws Exception {
     beginSession();
     write(List.of(event(1, Mode.TRANSIENT)));
     dropSlot();
-    assertThatThrownBy(store::register).isInstanceOf(Problem.Blocked.class);
-    write(List.of(event(2, Mode.WAL_MESSAGE), event(3, Mode.TRANSIENT)));
+    write(List.of(event(2, Mode.RETAINED), event(3, Mode.TRANSIENT)));
 
-    recover();
+    findings = store.register();
+    assertThat(findings.streamFault()).isNotNull();
+    assertThatThrownBy(store.slot()::observe).isInstanceOf(SlotStore.InactiveSlotException.class);
+    store.writeHeartbeat(findings, store.slot().currentMicros());
+    PendingStore rows = store.pendingRows();
+    assertThat(rows.baselines(false)).singleElement().matches(Baseline::isInfinite);
+    List<RowKey> keys = waiting();
+    assertThat(numbers(rows.read(OUTBOX, keys, Position.NONE).events())).startsWith(1);
 
-    beginSession();
-    FallbackStore fallback = store.fallbackRows();
-    assertThatThrownBy(fallback::observe).isInstanceOf(FallbackStore.InactiveSlotException.class);
-    assertThat(read(stream())).isEmpty();
-    assertThat(hasGap()).isTrue();
-    FallbackStore.Observation observed = fallback.observe();
-    assertThat(observed.hasFallbackRows()).isTrue();
-    List<Flag> flags = fallback.flags(0).flags();
-    assertThat(flags).allMatch(flag -> flag.lsn() < observed.moment().lsn());
-    Map<Flag, SourceRecord> rows = fallback.read(flags.get(0).table(), flags, Position.NONE);
-    assertThat(numbers(flags.stream().map(rows::get).toList())).containsExactly(2, 3);
+    store
+        .openSettling()
+        .settle(keys.stream().limit(2).map(key -> new SettleStore.Acknowledged(key, 0)).toList());
 
-    fallback.delete(flags);
-
-    assertThat(fallback.observe().hasFallbackRows()).isFalse();
-    assertThat(fallback.read(flags.get(0).table(), flags, Position.NONE)).isEmpty();
+    assertThat(rows.states(OUTBOX, keys))
+        .containsExactly(
+            PendingStore.RowState.GONE, PendingStore.RowState.DONE, PendingStore.RowState.WAITING);
+    assertThat(hasGap()).isFalse();
   }
 
-  @Test
-  void should_restore_only_the_copies_that_the_slot_has_skipped_and_that_are_not_held()
-      throws Exception {
-    beginSession();
-    copyEveryEvent();
-    write(List.of(event(1, Mode.TRANSIENT))); // no heartbeat has enabled the copies yet
-    store.writeHeartbeat(findings, 0);
-    write(List.of(event(2, Mode.WAL_MESSAGE), event(3, Mode.TRANSIENT), event(4, Mode.TRANSIENT)));
-    held().append(List.of(queued(3, 300, A)));
-    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.NONE);
-    store.slot().advanceTo(store.slot().flushedLsn());
-    write(List.of(event(5, Mode.TRANSIENT)));
-
-    beginSession();
-    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.TO_RESTORE);
-    assertThat(store.settleCopies(findings)).isEqualTo(CdcStore.CopiesLeft.NONE);
-
-    List<SourceRecord> streamed = read(stream());
-    assertThat(numbers(streamed)).containsExactly(5, 2, 4);
-    List<Flag> flags = store.fallbackRows().flags(0).flags();
-    assertThat(flags).map(flag -> Event.numberOf(flag.id())).containsExactly(2, 4);
-    assertThat(flags).allMatch(flag -> flag.lsn() <= Position.of(streamed.get(0)).lsn());
-  }
-
-  @Test
-  void should_resend_the_retained_rows_of_a_lost_slot_unless_they_are_held() throws Exception {
-    beginSession();
-    write(
-        List.of(
-            event(1, Mode.RETAINED),
-            event(2, Mode.RETAINED),
-            event(3, Mode.TRANSIENT),
-            event(4, Mode.RETAINED)));
-    held().append(List.of(queued(2, 200, A)));
-    dropSlot();
-
-    recover();
-
-    beginSession();
-    assertThat(numbers(read(stream()))).containsExactly(1, 4);
+  private List<RowKey> waiting() throws SQLException {
+    return store.pendingRows().page(OUTBOX, 0, Long.MAX_VALUE, new long[0]).rows().stream()
+        .map(PendingStore.Row::key)
+        .toList();
   }
 
   private static Event event(int number, Mode mode) {
@@ -438,7 +352,7 @@ abstract class StoreContractTest {
         event(number, Mode.TRANSIENT).id(),
         "public.outbox",
         lsn,
-        null,
+        (long) number,
         0,
         aggregate,
         "order",
@@ -449,10 +363,6 @@ abstract class StoreContractTest {
 
   private HeldStore held() throws SQLException {
     return store.takeHeld("public", session);
-  }
-
-  private SpillStore spilled(Position stored) throws SQLException {
-    return store.takeSpilled(findings, session, stored);
   }
 
   private ChangeStream stream() throws SQLException {

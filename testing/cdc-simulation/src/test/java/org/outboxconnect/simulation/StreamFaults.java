@@ -1,7 +1,7 @@
 package org.outboxconnect.simulation;
 
-/** What can happen to the slot, the publication and the outbox of a relay that heals itself. */
-record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
+/** What can happen to the slot, the publication and the outbox. */
+record StreamFaults(MemoryServer server, Schedule schedule) {
 
   /** The slot is dropped or invalidated. */
   void loseSlot() {
@@ -14,6 +14,11 @@ record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
     if (server.slot() != null) {
       apply("advance the slot", server::advanceSlot);
     }
+  }
+
+  /** The first step of {@code outboxctl drop-slot}. */
+  void giveUpSlot() {
+    apply("give up the slot", () -> server.update(tables -> tables.isDropped = true));
   }
 
   void breakPublication() {
@@ -29,6 +34,9 @@ record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
   void repair() {
     setPublished(true);
     server.keepsRows = false;
+    if (server.tables().isDropped) {
+      apply("bring the slot back", () -> server.update(tables -> tables.isDropped = false));
+    }
     if (server.continueCreatingSlot()) {
       schedule.note("the new slot is at " + server.slot().confirmedLsn());
     }
@@ -38,12 +46,13 @@ record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
     if (server.tables().isPublished != isPublished) {
       apply(
           isPublished
-              ? "add the outbox to the publication"
-              : "remove the outbox from the publication",
+              ? "repair the publication"
+              : "break the publication",
           () ->
               server.update(
                   tables -> {
                     tables.isPublished = isPublished;
+                    tables.hasPartialColumns = schedule.chance(50);
                     tables.publicationVersion++;
                   }));
     }
@@ -52,6 +61,6 @@ record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
   private void apply(String step, Runnable fault) {
     schedule.note(step);
     fault.run();
-    ledger.gaps.historyChanged();
+    server.hadStreamFault = true;
   }
 }

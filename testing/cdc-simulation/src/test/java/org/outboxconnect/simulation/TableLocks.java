@@ -12,13 +12,12 @@ final class TableLocks {
   /** Each stands for the tables that the same calls need. */
   enum Table {
     HEARTBEATS,
-    /** The check, the record of a confirmation and the settling of copies all read it. */
+    /** The check, the record of a confirmation and the settling of rows all read it. */
     REGISTRY,
     /** Only the check needs it. */
-    MARKS,
+    SLOTS,
     /** Only the record of a confirmation writes it. */
-    READS,
-    COPIES,
+    BASELINES,
     /** Storing or releasing an event has to wait for it. */
     HELD
   }

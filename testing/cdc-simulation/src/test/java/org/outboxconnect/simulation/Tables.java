@@ -1,37 +1,25 @@
 package org.outboxconnect.simulation;
 
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /** The content of the tables. Each commit makes a copy, so that a server can return to any. */
 final class Tables {
 
-  static final long UNKNOWN = -1;
-
-  /** The time that stands for {@code -infinity}. */
-  static final long LONG_AGO = 1;
-
   /**
    * An unpublished row of the outbox.
    *
-   * @param flag null unless it is a fallback row
    * @param commitLsn where the commit of its insert starts
    */
-  record OutboxRow(Event event, Flag flag, long commitLsn) {}
+  record OutboxRow(Event event, long commitLsn) {}
 
   /** A parked or held row of {@code outbox_held}. */
   record HeldRow(
@@ -68,17 +56,13 @@ final class Tables {
           id, lsn, rowPosition, aggregate, topic, state, refusal, failure, corrected);
     }
 
-    boolean isFallbackRow() {
-      return isFromTable() && rowPosition == null;
-    }
-
     boolean isFromTable() {
       return lsn == 0;
     }
 
     /** The ID by which the simulation knows the event. */
     String eventId() {
-      return rowPosition == null ? id : Event.idOf(rowPosition);
+      return Event.idOf(rowPosition);
     }
   }
 
@@ -99,16 +83,6 @@ final class Tables {
     }
   }
 
-  /**
-   * A spilled row of {@code outbox_held}.
-   *
-   * @param event null for a heartbeat
-   */
-  record SpilledRow(SpillStore.Row row, Event event) {}
-
-  /** A row of {@code outbox_heartbeat}. Its acknowledged time is 0 if it has none. */
-  record Heartbeat(long lsn, long micros, long acknowledgedMicros) {}
-
   /** A row of {@code outbox_baselines}. */
   record StoredBaseline(long position, long publicationVersion, long confirmedLsn) {}
 
@@ -127,60 +101,26 @@ final class Tables {
   long publicationVersion;
   boolean isPublished = true;
 
+  /** Whether a broken publication still publishes some columns of the outbox. */
+  boolean hasPartialColumns;
+
+  /** Whether an operator has given up the slot. */
+  boolean isDropped;
+
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final Set<HeldStore.Discard> discards = new HashSet<>();
 
-  /**
-   * How each held fallback row would be remembered, by ID: with the WAL's end when it was stored.
-   */
-  final Map<String, HeldStore.Discard> heldFallbackRows = new LinkedHashMap<>();
+  /** How each held event from the table would be remembered: with the WAL's end at its storing. */
+  final Map<String, HeldStore.Discard> heldFromTable = new LinkedHashMap<>();
 
-  final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
-
-  /** The safety copies, by LSN. */
-  final NavigableMap<Long, Event> copies = new TreeMap<>();
-
-  /** The slot has skipped nothing since this LSN. */
-  long readFromLsn;
-
-  CopyAfter copyAfter = CopyAfter.DEFAULT;
-
-  /** When the rule for copying last changed. */
-  long enabledMicros;
-
-  /** The transactions that were open then, until a heartbeat finds that all have ended. */
-  List<MemoryServer.Transaction> openAtNewRule = List.of();
-
-  /** The latest that a heartbeat has reported, or 0. */
-  long acknowledgedMicros;
-
-  /** The server's timeline at the last heartbeat; 0 before the first one. */
-  int heartbeatTimeline;
-
-  List<Heartbeat> heartbeats = List.of();
-
-  /** Null if there is none. */
-  Gap gap;
-
-  /** Whether {@code outbox_slots} has the slot. */
-  boolean isSlotKnown = true;
+  boolean hasGap;
 
   /** The server's timeline when a connector last registered for this slot, or 0. */
   int registeredTimeline;
 
-  /** The highest confirmation that the connector or a spill has announced; 0 if unknown. */
-  long announcedLsn;
-
   String heldSession;
   long lastHeld;
-  long lastHeldBeforeSession;
   long operatorChanges;
-
-  boolean hasSpillReader;
-  String spillSession;
-  long lastSpilled = -1_000_000;
-  long staleOffsetMicros = -1;
-  Position lastSpilledTransaction = Position.endOf(0, 0, 0);
 
   Tables copy() {
     Tables copy = new Tables();
@@ -192,58 +132,15 @@ final class Tables {
     copy.isPublished = isPublished;
     copy.held.putAll(held);
     copy.discards.addAll(discards);
-    copy.heldFallbackRows.putAll(heldFallbackRows);
-    copy.spilled.putAll(spilled);
-    copy.copies.putAll(copies);
-    copy.readFromLsn = readFromLsn;
-    copy.acknowledgedMicros = acknowledgedMicros;
-    copy.copyAfter = copyAfter;
-    copy.enabledMicros = enabledMicros;
-    copy.openAtNewRule = openAtNewRule;
-    copy.heartbeatTimeline = heartbeatTimeline;
-    copy.heartbeats = heartbeats;
-    copy.gap = gap;
-    copy.isSlotKnown = isSlotKnown;
+    copy.heldFromTable.putAll(heldFromTable);
+    copy.hasPartialColumns = hasPartialColumns;
+    copy.isDropped = isDropped;
+    copy.hasGap = hasGap;
     copy.registeredTimeline = registeredTimeline;
-    copy.announcedLsn = announcedLsn;
     copy.heldSession = heldSession;
     copy.lastHeld = lastHeld;
-    copy.lastHeldBeforeSession = lastHeldBeforeSession;
     copy.operatorChanges = operatorChanges;
-    copy.hasSpillReader = hasSpillReader;
-    copy.spillSession = spillSession;
-    copy.lastSpilled = lastSpilled;
-    copy.staleOffsetMicros = staleOffsetMicros;
-    copy.lastSpilledTransaction = lastSpilledTransaction;
     return copy;
-  }
-
-  /** As {@code outbox_copying_starts}, for a connector that reports within 30 seconds. */
-  long copyingStarts(CopyAfter setting) {
-    return (acknowledgedMicros == 0 ? enabledMicros : acknowledgedMicros) + setting.micros;
-  }
-
-  /** As {@code outbox_has_future_times}. */
-  boolean haveTimesAfter(long nowMicros) {
-    return Math.max(enabledMicros, acknowledgedMicros) > nowMicros;
-  }
-
-  /** As {@code outbox_forget_future_times}. */
-  void forgetTimesAfter(long nowMicros) {
-    if (haveTimesAfter(nowMicros)
-        || heartbeats.stream().anyMatch(beat -> beat.micros > nowMicros)) {
-      heartbeats = heartbeats.stream().filter(beat -> beat.micros <= nowMicros).toList();
-      enabledMicros = nowMicros;
-      acknowledgedMicros = LONG_AGO;
-    }
-  }
-
-  List<Flag> flags() {
-    return outbox.values().stream()
-        .map(OutboxRow::flag)
-        .filter(Objects::nonNull)
-        .sorted(Comparator.comparingLong(Flag::lsn).thenComparingLong(Flag::position))
-        .toList();
   }
 
   boolean isHeld(String id) {
@@ -266,28 +163,7 @@ final class Tables {
     }
   }
 
-  boolean isHeldOrSpilled(Event event) {
-    return isHeld(event.id()) || spilled.values().stream().anyMatch(row -> event.equals(row.event));
-  }
-
-  /** The IDs of the held and spilled events, and of the fallback rows. */
-  Set<String> storedEvents() {
-    Set<String> ids = new HashSet<>();
-    held.values().forEach(row -> ids.add(row.eventId()));
-    spilled.values().stream()
-        .filter(row -> row.event != null)
-        .forEach(row -> ids.add(row.event.id()));
-    outbox.values().stream()
-        .filter(row -> row.flag != null)
-        .forEach(row -> ids.add(row.event.id()));
-    return ids;
-  }
-
-  boolean isFallbackRow(String id) {
-    return outbox.containsKey(id) && outbox.get(id).flag != null;
-  }
-
   boolean areDrained() {
-    return held.isEmpty() && spilled.isEmpty() && copies.isEmpty() && flags().isEmpty();
+    return outbox.isEmpty() && held.isEmpty() && unsettled.isEmpty();
   }
 }

@@ -17,6 +17,7 @@ final class Wire {
 
   private static final int OUTBOX_OID = 1;
   private static final int HEARTBEAT_OID = 2;
+  private static final int PARTIAL_OID = 3;
   private static final int BOOLEAN = 16;
   private static final int BIGINT = 20;
   private static final int TEXT = 25;
@@ -34,6 +35,15 @@ final class Wire {
           .column("position", BIGINT)
           .column("transient", BOOLEAN)
           .bytes();
+
+  /** The outbox in a publication whose column list lacks the payload. */
+  static final byte[] PARTIAL_OUTBOX =
+      relation(PARTIAL_OID, "outbox", 3)
+          .column("id", UUID_TYPE)
+          .column("aggregate_type", TEXT)
+          .column("position", BIGINT)
+          .bytes();
+
   static final byte[] HEARTBEATS =
       relation(HEARTBEAT_OID, "outbox_heartbeat", 1).column("slot_name", TEXT).bytes();
 
@@ -68,13 +78,18 @@ final class Wire {
       event.payload().json,
       "{}",
       (long) event.number(),
-      event.mode() == Event.Mode.STAYING
+      event.mode() == Event.Mode.TRANSIENT
     };
   }
 
   static byte[] row(Event event) {
     return insert(
         OUTBOX_OID, Stream.of(columnsOf(event)).map(ColumnType::textOf).toArray(String[]::new));
+  }
+
+  static byte[] partialRow(Event event) {
+    return insert(
+        PARTIAL_OID, event.rowId(), event.aggregateType(), Integer.toString(event.number()));
   }
 
   /** The outbox as the relay describes it when it reads rows from the table. */
@@ -84,19 +99,6 @@ final class Wire {
         .columnTypes()
         .forEach((name, oid) -> types.put(name, ColumnType.withOid(oid)));
     return events.table("public", "outbox", types, Column.OF_AN_OUTBOX);
-  }
-
-  static byte[] message(Event event, long lsn) {
-    String content =
-        "{\"id\":\"%s\",\"aggregate_type\":\"%s\",\"aggregate_id\":\"%s\",\"event_type\":\"Changed\",\"headers\":{},\"payload\":%s}"
-            .formatted(
-                event.id(), event.aggregateType(), event.aggregateId(), event.payload().json);
-    return new Wire('M')
-        .number(1, 1)
-        .number(lsn, 8)
-        .name("outbox.public.outbox")
-        .sized(content)
-        .bytes();
   }
 
   private static byte[] insert(int relation, String... values) {

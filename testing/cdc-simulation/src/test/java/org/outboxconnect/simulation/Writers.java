@@ -13,8 +13,6 @@ final class Writers {
   private record Open(
       MemoryServer.Transaction transaction,
       int serverStarts,
-      boolean sawSlot,
-      CopyAfter sawSetting,
       List<Event> events) {}
 
   private final MemoryServer server;
@@ -22,10 +20,6 @@ final class Writers {
   private final Ledger ledger;
   private final int aggregatesPerType;
   private final int badPercent;
-  private final int fallbackPercent;
-  private final MemoryCopies copies;
-  private final CopyCheck copyCheck;
-  private final int needlessCopyPercent;
   private final List<Open> open = new ArrayList<>();
   private final List<Open> committing = new ArrayList<>();
   private final List<String> transientIds = new ArrayList<>();
@@ -37,16 +31,12 @@ final class Writers {
   /** How many commits the slot can deliver before they are visible. */
   int invisiblePercent;
 
-  Writers(MemoryCopies copies, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
-    this.copies = copies;
-    this.server = copies.server();
+  Writers(MemoryServer server, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
+    this.server = server;
     this.schedule = schedule;
     this.ledger = ledger;
     this.aggregatesPerType = schedule.between(1, 3);
     this.badPercent = writeBadEvents ? schedule.oneOf(List.of(0, 5, 15, 30)) : 0;
-    this.fallbackPercent = schedule.oneOf(List.of(0, 0, 5, 25));
-    this.copyCheck = new CopyCheck(server, ledger);
-    this.needlessCopyPercent = schedule.oneOf(List.of(0, 30));
   }
 
   void write() {
@@ -56,8 +46,6 @@ final class Writers {
           new Open(
               server.begin(),
               server.starts(),
-              server.slot() != null,
-              server.tables().copyAfter,
               new ArrayList<>()));
     }
     Open writer = schedule.oneOf(open);
@@ -65,32 +53,17 @@ final class Writers {
         next(
             schedule.oneOf(AGGREGATE_TYPES),
             "a" + schedule.between(1, aggregatesPerType),
-            schedule.oneOf(server.heals ? Event.Mode.WITH_ROW : Event.Mode.OF_WRITE_FUNCTIONS));
+            schedule.oneOf(List.of(Event.Mode.values())));
     if (isLockedByAnother(event, writer)) {
       return;
-    } else if (server.heals) {
-      writeRow(event.mode() == Event.Mode.STAYING ? withReusedId(event) : event, writer);
-      return;
-    }
-    writer.events.add(event);
-    // A writer's check of the slot can be out of date, either way. A new setting ends its cache.
-    boolean asFallbackRow =
-        (server.slot() == null && event.mode() != Event.Mode.RETAINED)
-            ? !writer.sawSlot
-                || schedule.chance(70)
-                || writer.sawSetting != server.tables().copyAfter
-            : schedule.chance(fallbackPercent);
-    if (!asFallbackRow && event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
-      Event second = next(event.aggregateType(), event.aggregateId(), event.mode());
-      writer.transaction.copy(List.of(event, second));
-      schedule.note("copy " + event + " and " + second);
+    } else if (event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
+      List<Event> both =
+          List.of(event, next(event.aggregateType(), event.aggregateId(), event.mode()));
+      writer.events.addAll(both);
+      writer.transaction.copy(both);
+      schedule.note("copy " + both);
     } else {
-      writer.transaction.write(event, asFallbackRow);
-      schedule.note("write " + event + (asFallbackRow ? " as a fallback row" : ""));
-      if (!asFallbackRow && event.mode() != Event.Mode.RETAINED && storesCopy(event)) {
-        writer.transaction.storeCopy(event);
-        schedule.note("store a safety copy of #" + event.number());
-      }
+      writeRow(event.mode() == Event.Mode.TRANSIENT ? withReusedId(event) : event, writer);
     }
   }
 
@@ -100,7 +73,7 @@ final class Writers {
       server.hasMissedRows = true;
     }
     writer.events.add(event);
-    writer.transaction.write(event, false);
+    writer.transaction.write(event);
     schedule.note(
         "write %s with the ID of #%d%s"
             .formatted(
@@ -137,7 +110,7 @@ final class Writers {
     MemoryServer.Transaction transaction = server.begin();
     transaction.isMissed = true;
     server.hasMissedRows = true;
-    transaction.write(event, false);
+    transaction.write(event);
     ledger.committed(transaction.commit());
     schedule.note("load " + event);
   }
@@ -170,20 +143,10 @@ final class Writers {
   Event commit(String type, String key, Event.Payload payload) {
     Event event = new Event(++lastNumber, type, key, Event.Mode.RETAINED, payload);
     MemoryServer.Transaction transaction = server.begin();
-    transaction.write(event, server.slot() == null && !server.heals);
+    transaction.write(event);
     ledger.committed(transaction.commit());
     schedule.note("commit " + event);
     return event;
-  }
-
-  /** An old snapshot makes a writer copy needlessly. */
-  private boolean storesCopy(Event event) {
-    long now = server.micros();
-    boolean isNeeded = copies.areNeeded(now);
-    copyCheck.written(event, now, isNeeded);
-    return isNeeded
-        || (schedule.chance(needlessCopyPercent)
-            && copies.areNeeded(now + CopyAfter.DEFAULT.micros));
   }
 
   private Event next(String aggregateType, String aggregateId, Event.Mode mode) {
@@ -213,6 +176,7 @@ final class Writers {
       ledger.committed(commit);
       if (schedule.chance(invisiblePercent)) {
         committing.add(writer);
+        ledger.shownLate(writer.events);
         server.invisible.put(commit.startLsn(), writer.transaction);
         server.locking.add(writer.transaction);
       }
