@@ -230,7 +230,7 @@ final class DatabaseChecks {
     String unscheduled =
         "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above auto --yes` every minute (docs/operations/spilling.md)]";
     String refused =
-        "Spill would not drop slot %s, because %s. If its connector stalls, %s. [Hint: remove that cause (docs/operations/spilling.md)]";
+        "Spill would not drop slot %s, because %s. If its connector stalls, %s. [Hint: remove that cause (docs/operations/spilling.md#refusals)]";
     database
         .query(
             UNPROTECTED,
