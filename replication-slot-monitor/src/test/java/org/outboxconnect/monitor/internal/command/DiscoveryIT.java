@@ -1,6 +1,7 @@
 package org.outboxconnect.monitor.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.net.URI;
 import java.sql.Connection;
@@ -23,8 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.status.Finding;
+import org.outboxconnect.diagnosis.internal.status.Incident;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerOutbox;
 import org.outboxconnect.monitor.Sql;
@@ -93,8 +96,15 @@ class DiscoveryIT {
   }
 
   @Test
-  void should_be_unknown_without_heartbeats_or_privilege() throws Exception {
-    assertThat(check(poll()).line()).startsWith("UNKNOWN").contains("public.outbox", "heartbeats");
+  void should_read_the_table_without_heartbeats_and_be_unknown_without_privilege() throws Exception {
+    assertThat(check(poll()).line()).startsWith("OK").contains("No event is waiting");
+    sql(
+        APPEND.formatted("o-1", "NULL"),
+        "UPDATE outbox SET created_at = now() - interval '11 minutes'");
+    assertThat(kinds(poll())).contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+    assertThat(poll().outboxes().get(0).outbox().sample().status().problemCode())
+        .isEqualTo("relay_unknown");
+    sql("DELETE FROM outbox");
 
     sql("REVOKE outbox_monitor FROM monitor");
     assertThat(check(poll()).line())
@@ -138,7 +148,7 @@ class DiscoveryIT {
   @Test
   void should_only_warn_of_a_missing_slot_until_it_is_back() throws Exception {
     sql("SELECT outbox_set_relay('cdc')", "SELECT pg_drop_replication_slot('outbox')");
-    sql("SELECT outbox_beat('outbox', pg_current_wal_lsn())");
+    sql("SELECT outbox_beat('outbox', clock_timestamp())");
 
     MonitorStatus status = poll();
 
@@ -148,6 +158,20 @@ class DiscoveryIT {
     sql("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     beat();
     assertThat(poll().findings()).isEmpty();
+  }
+
+  @Test
+  void should_not_blame_a_missing_slot_for_a_stopped_connector() throws Exception {
+    sql(
+        "SELECT outbox_set_relay('cdc'), outbox_beat('outbox')",
+        "SELECT pg_drop_replication_slot('outbox')");
+    stopped8MinutesAgo();
+
+    assertThat(Incident.of(poll()))
+        .extracting(incident -> incident.cause().kind(), incident -> incident.cause().severity())
+        .containsExactly(
+            tuple(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, Severity.CRITICAL),
+            tuple(FindingKind.SLOT_MISSING, Severity.WARNING));
   }
 
   @Test

@@ -87,8 +87,8 @@ public interface OutboxAdmin extends Installable {
    * document store, they are measured with the clock of the machine that reads the status.
    *
    * @param waiting the number of unpublished events, counted up to 100,000 in an SQL database, and
-   *     up to 10,000 in a document store. With a CDC relay, it includes the held events, and is
-   *     an estimate above 10,000.
+   *     up to 10,000 in a document store. With a CDC relay, it is the larger of the pending rows
+   *     and the held events, and is an estimate above 10,000.
    * @param oldestAge the age of the oldest unpublished event, not counting the events that are
    *     being replayed. It is zero if there is no such event
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind

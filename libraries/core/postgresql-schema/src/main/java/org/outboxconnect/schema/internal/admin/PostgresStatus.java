@@ -150,7 +150,7 @@ public record PostgresStatus(PostgresClient database, String table) {
         relay.equals("polling") && mayRead(name, "published_at") && mayRead(name, "position")
             ? database.number(
                 WAITING.formatted(name), firstWaiting(database.connection(), home, name))
-            : row.getLong("pending_count") + heldEvents(home),
+            : waitingUnderCdc(home, row),
         age(row.getDouble("max_event_seconds")),
         age(row.getDouble("delay_seconds")),
         row.getLong("parked_events"),
@@ -170,6 +170,14 @@ public record PostgresStatus(PostgresClient database, String table) {
 
   private boolean mayRead(String name, String column) throws SQLException {
     return database.holds("SELECT has_column_privilege(to_regclass(?), ?, 'SELECT')", name, column);
+  }
+
+  /**
+   * Returns the larger of the pending rows and the held events. Their sum would count a held {@code
+   * RETAINED} event twice, because its row stays pending.
+   */
+  private long waitingUnderCdc(String home, ResultSet row) throws SQLException {
+    return Math.max(row.getLong("pending_count"), heldEvents(home));
   }
 
   private long heldEvents(String home) throws SQLException {
