@@ -1,5 +1,7 @@
 package org.outboxconnect.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +15,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
  * Installs and upgrades the producer's and the consumer's database as the manual describes: Flyway
- * as a role without superuser, then the admin files as a DBA.
+ * as a role without superuser, then the admin files or {@code outboxctl install} as a DBA.
  */
 final class Installation {
 
@@ -95,19 +97,37 @@ final class Installation {
   }
 
   /** The upgrade procedure. A new manual step belongs here and in the manual. */
-  void upgrade() throws SQLException {
+  void upgrade() throws Exception {
     List<String> roles = producerAdmin.column(OWNER_ROLES);
-    migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX);
     migrate(consumerMigrator, "inbox", SchemaScripts.INBOX);
-    for (Outbox outbox : Outbox.values()) {
-      SchemaScripts admin = outbox.shards > 0 ? SchemaScripts.ADMIN : SchemaScripts.ROLES;
-      for (SchemaScripts.Script script : admin.scripts()) {
-        runAdminFile(outbox, script.text());
-      }
-    }
+    assertThatThrownBy(() -> migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX))
+        .hasMessageContaining("outboxctl install");
+    Outboxctl.Result result = install(Servers.environment(PRODUCER));
+    assertThat(result.exitCode()).as("install: %s", result).isZero();
+    assertUpgraded();
     assertThat(producerAdmin.column(OWNER_ROLES))
         .as("an existing installation keeps its roles")
         .containsExactlyInAnyOrderElementsOf(roles);
+  }
+
+  /** Runs the current {@code outboxctl install}, which upgrades all outboxes. */
+  Outboxctl.Result install(Map<String, String> environment) throws Exception {
+    return new Outboxctl(Current.outboxctlJar(), environment)
+        .run("install --yes --no-test-event --outbox outbox");
+  }
+
+  /** Checks that Flyway accepts the history, and that every outbox has its slots. */
+  void assertUpgraded() throws SQLException {
+    migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX);
+    assertThat(producerAdmin.column("SELECT slot_name FROM pg_replication_slots"))
+        .containsAll(Outbox.WITH_SLOTS.stream().flatMap(each -> each.slots().stream()).toList());
+  }
+
+  /** Runs the release's outboxctl as the DBA, without a worker. */
+  void runReleased(String arguments) throws Exception {
+    Outboxctl.Result result =
+        new Outboxctl(release.outboxctlJar(), Servers.environment(PRODUCER)).run(arguments);
+    assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
   }
 
   int pendingOutboxMigrations() {

@@ -19,6 +19,8 @@ enum Outbox {
   SHARDED("shipping", "shipment_events", "shipments", 2, "shipment", "TRANSIENT", "RETAINED"),
   POLLED("public", "mail_events", "", 0, "mail", "RETAINED");
 
+  static final List<Outbox> WITH_SLOTS = List.of(DEFAULT, CUSTOM, SHARDED);
+
   /** One for each kind of relay, if the release has explicit topics. */
   static final List<Outbox> WITH_EXPLICIT_TOPIC = List.of(SHARDED, POLLED);
 

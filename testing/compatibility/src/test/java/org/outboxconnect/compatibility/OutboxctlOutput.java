@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import java.util.LinkedHashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,72 +17,61 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
- * Runs commands with the released and the current outboxctl, on the same servers. The current one
- * must exit with the same code, and print every released JSON field with the same type. The
- * released columns of a text table must keep their positions.
+ * Runs commands with the released outboxctl before the upgrade, and with the current one after it.
+ * The current one must exit with the same code, and print every released JSON field with the same
+ * type. The released columns of a text table must keep their positions.
  */
 final class OutboxctlOutput {
 
   /** They describe one run, and so may differ between two. */
   private static final Set<String> OPTIONAL = Set.of("messages", "warnings");
 
+  /** The paths of the fields that the changelog lists as removed. */
+  private static final List<String> REMOVED = List.of();
+
   private static final int UNREACHABLE = 3;
 
-  private final Release release;
-  private final Path folder;
-  private final PostgresServer server;
   private final Outboxctl released;
-  private final Outboxctl current;
-  private final SoftAssertions softly = new SoftAssertions();
+  private final Map<String, Outboxctl.Result> documents = new LinkedHashMap<>();
+  private final Map<String, List<String>> tables = new LinkedHashMap<>();
 
-  OutboxctlOutput(Release release, Path folder) throws Exception {
-    this.release = release;
-    this.folder = folder;
-    server = Servers.postgres();
-    released = new Outboxctl(release.outboxctlJar(), environment());
-    current = new Outboxctl(Current.outboxctlJar(), environment());
+  /** Records what the release prints. */
+  OutboxctlOutput(Release release, Event parked, Event quarantined, Event deadLetter)
+      throws Exception {
+    released = new Outboxctl(release.outboxctlJar(), Worker.released(release).environment());
+    recordProducerCommands(parked, quarantined);
+    recordConsumerCommands(deadLetter);
+    recordFileCommands(release, Servers.FOLDER.folder("outboxctl-output"));
   }
 
-  /** Points outboxctl at the producer's database and the current worker. */
-  static Map<String, String> environment() throws IOException {
-    PostgresServer server = Servers.postgres();
-    return Map.of(
-        "PGHOST", server.host(),
-        "PGPORT", String.valueOf(server.port()),
-        "PGDATABASE", Worker.DATABASE,
-        "PGUSER", server.user(),
-        "PGPASSWORD", server.password(),
-        "OUTBOXCTL_CONNECT", Worker.current().restUrl(),
-        "OUTBOXCTL_BOOTSTRAP_SERVER", Servers.kafka());
-  }
-
-  void compareProducerCommands(Event parked, Event quarantined) throws Exception {
-    compareWithTable("outboxes[].relay", "status");
-    compare("findings[].", "doctor");
-    compare("outbox", "install --yes --outbox outbox");
-    compare("test_event.id", "install --yes --outbox outbox --test-event");
-    compare("findings", "recover --dry-run --outbox outbox");
-    compare("results[].rows", "cleanup --yes");
-    compareWithTable("totals[].", "audit --outbox mail_events --wait 1s");
-    compare(
+  private void recordProducerCommands(Event parked, Event quarantined) throws Exception {
+    recordWithTable("outboxes[].relay", "status");
+    record("findings[].", "doctor");
+    record("outbox", "install --yes --outbox outbox");
+    record("test_event.id", "install --yes --outbox outbox --test-event");
+    record("findings", "recover --dry-run --outbox outbox");
+    record("results[].rows", "cleanup --yes");
+    recordWithTable("totals[].", "audit --outbox mail_events");
+    record(
         "replay.id",
         "replay --yes --again --outbox billing.invoice_events --aggregate-type invoice --aggregate-id RETAINED-0");
-    compareWithTable("parked[].", "parked list --outbox mail_events");
-    compare("event.", "parked show --payload --outbox mail_events " + parked.id());
-    compareWithTable("quarantined[].", "quarantine list --outbox billing.invoice_events");
-    compare(
+    recordWithTable("parked[].", "parked list --outbox mail_events");
+    record("event.", "parked show --payload --outbox mail_events " + parked.id());
+    recordWithTable("quarantined[].", "quarantine list --outbox billing.invoice_events");
+    record(
         "content.",
         "quarantine show --payload --outbox billing.invoice_events " + quarantined.id());
   }
 
-  void compareConsumerCommands(Event deadLetter) throws Exception {
+  private void recordConsumerCommands(Event deadLetter) throws Exception {
+    PostgresServer server = Servers.postgres();
     String url = " --url postgres://%s:%d/consumer".formatted(server.host(), server.port());
-    compareWithTable("consumers[].", "status" + url);
-    compareWithTable("dead_letters[].", "dead-letters list" + url);
-    compare("content.", "dead-letters show --payload " + deadLetter.id() + url);
+    recordWithTable("consumers[].", "status" + url);
+    recordWithTable("dead_letters[].", "dead-letters list" + url);
+    record("content.", "dead-letters show --payload " + deadLetter.id() + url);
   }
 
-  void compareFileCommands() throws Exception {
+  private void recordFileCommands(Release release, Path folder) throws Exception {
     Files.writeString(
         folder.resolve("connector.json"),
         ConnectorFile.read(release.path("connector-configs/outbox-cdc.json"))
@@ -94,25 +84,52 @@ final class OutboxctlOutput {
           @Transactional void place(Order order) { repository.save(order); kafkaTemplate.send("orders", order); }
         }
         """);
-    compare("config.", "config render");
-    compare("findings[].", "config check " + folder.resolve("connector.json"));
-    compare("dual_writes[].", "scan " + folder);
-    compare("error", "status --no-such-option");
+    record("config.", "config render");
+    record("findings[].", "config check " + folder.resolve("connector.json"));
+    record("dual_writes[].", "scan " + folder);
+    record("error", "status --no-such-option");
   }
 
-  void assertAll() {
+  private void recordWithTable(String field, String command) throws Exception {
+    record(field, command);
+    tables.put(command, columns(whenReachable(released, command)));
+  }
+
+  /** The released output must have {@code field}, which proves that the command found data. */
+  private void record(String field, String command) throws Exception {
+    String arguments = command + " --output json";
+    Outboxctl.Result result = whenReachable(released, arguments);
+    assertThat(fields(result))
+        .as("released fields of [%s] %s", command, result)
+        .anyMatch(each -> each.startsWith(field));
+    documents.put(arguments, result);
+  }
+
+  void assertKeptByCurrent() throws Exception {
+    Outboxctl current = new Outboxctl(Current.outboxctlJar(), Worker.current().environment());
+    SoftAssertions softly = new SoftAssertions();
+    for (Map.Entry<String, Outboxctl.Result> before : documents.entrySet()) {
+      String command = before.getKey();
+      Outboxctl.Result after = whenReachable(current, command);
+      Set<String> lost = fields(before.getValue());
+      lost.removeAll(fields(after));
+      lost.removeIf(field -> REMOVED.stream().anyMatch(field::startsWith));
+      softly
+          .assertThat(lost)
+          .as("fields that [%s] has lost [Hint: add fields, and keep the released ones]", command)
+          .isEmpty();
+      softly
+          .assertThat(after.exitCode())
+          .as("exit code of [%s] %s", command, after)
+          .isEqualTo(before.getValue().exitCode());
+    }
+    for (Map.Entry<String, List<String>> before : tables.entrySet()) {
+      softly
+          .assertThat(columns(whenReachable(current, before.getKey())))
+          .as("columns of [%s] [Hint: add columns last]", before.getKey())
+          .startsWith(before.getValue().toArray(String[]::new));
+    }
     softly.assertAll();
-  }
-
-  private void compareWithTable(String field, String command) throws Exception {
-    compare(field, command);
-    List<String> before = columns(whenReachable(released, command));
-    List<String> after = columns(whenReachable(current, command));
-
-    softly
-        .assertThat(after)
-        .as("columns of [%s] [Hint: add columns last]", command)
-        .startsWith(before.toArray(String[]::new));
   }
 
   /** Of the first table. */
@@ -124,34 +141,6 @@ final class OutboxctlOutput {
         .map(line -> List.of(line.split(" +", -1)))
         .findFirst()
         .orElseThrow(() -> new AssertionError("No table in " + result));
-  }
-
-  /** The released output must have {@code field}, which proves that the command found data. */
-  private void compare(String field, String command) throws Exception {
-    String arguments = command + " --output json";
-    Outboxctl.Result before = whenReachable(released, arguments);
-    Outboxctl.Result after = whenReachable(current, arguments);
-    Set<String> expected = fields(before);
-    Set<String> found = fields(after);
-
-    softly
-        .assertThat(expected)
-        .as("released fields of [%s] %s", command, before)
-        .anyMatch(each -> each.startsWith(field));
-    if (!found.containsAll(expected)) {
-      // The relays keep running, so rows such as safety copies can disappear between two commands.
-      // A field is lost only if the release still prints it afterwards.
-      expected.retainAll(fields(whenReachable(released, arguments)));
-    }
-    softly
-        .assertThat(expected)
-        .as("fields that [%s] has lost [Hint: add fields, and keep the released ones]", command)
-        .filteredOn(each -> !found.contains(each))
-        .isEmpty();
-    softly
-        .assertThat(after.exitCode())
-        .as("exit code of [%s] %s", command, after)
-        .isEqualTo(before.exitCode());
   }
 
   /** On a busy machine, a command can exceed outboxctl's timeout for Kafka Connect. */

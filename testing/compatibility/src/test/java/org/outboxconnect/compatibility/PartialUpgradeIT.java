@@ -2,54 +2,95 @@ package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
-/**
- * An upgrade commits each migration and can stop after any, before the admin files have run. So
- * writers, relays and housekeeping must work on every version since the latest release. The starter
- * may migrate while the released plugin is running. The current CDC connector waits for the version
- * that settles rows, and must then work without the admin files.
- */
+/** The database and the plugin are upgraded at different times, while services keep writing. */
 @Tag("extended")
 class PartialUpgradeIT {
 
-  /** From the released V32 to V35, which the current CDC connector needs. */
-  private static final int MIGRATIONS_FOR_CURRENT_PLUGIN = 3;
+  private static final Release RELEASE = Release.LATEST;
 
-  @ParameterizedTest(name = "with the {0} plugin")
-  @ValueSource(strings = {"released", "current"})
-  void should_deliver_on_every_schema_version_since_the_latest_release(String plugin)
-      throws Exception {
-    Release release = Release.LATEST;
-    release.assumeBuilt();
-    Worker worker = plugin.equals("current") ? Worker.current() : Worker.released(release);
-    Pipeline pipeline = new Pipeline(release, worker);
-    try {
-      pipeline.databases.installRelease();
-      pipeline.databases.createReleasedSlots();
-      for (int i = 0; plugin.equals("current") && i < MIGRATIONS_FOR_CURRENT_PLUGIN; i++) {
-        pipeline.databases.applyNextOutboxMigration();
-      }
-      pipeline.relays.create();
-      pipeline.writers.startLoad();
-      pipeline.awaitFlow();
+  private Pipeline pipeline;
 
-      for (int left = pipeline.databases.pendingOutboxMigrations(); left > 0; left--) {
-        pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
-        pipeline.awaitFlow();
-        pipeline.databases.runHousekeeping();
-        pipeline.relays.restartOneOfEachKind();
-      }
-
-      pipeline.awaitFlow();
-      pipeline.writers.stopLoad();
-      pipeline.topics.awaitDelivery(pipeline.writers.committed());
-      assertThat(pipeline.databases.producerAdmin.column("SELECT possible_gap FROM outbox_status"))
-          .containsOnlyNulls();
-    } finally {
+  @AfterEach
+  void clear() throws Exception {
+    if (pipeline != null) {
       pipeline.clear();
     }
+  }
+
+  /** The starter applies every migration but the last while the released plugin is running. */
+  @Test
+  void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
+    RELEASE.assumeBuilt();
+    install(Worker.released(RELEASE));
+    pipeline.relays.create();
+    pipeline.writers.startLoad();
+    pipeline.awaitFlow();
+    for (int left = pipeline.databases.pendingOutboxMigrations(); left > 1; left--) {
+      pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
+      pipeline.awaitFlow();
+      pipeline.databases.runHousekeeping();
+      pipeline.relays.restartOneOfEachKind();
+    }
+    pipeline.awaitFlow();
+
+    StoredConnectors connectors = pipeline.relays.shutDown();
+    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+    pipeline.relays.restartOn(Worker.released(RELEASE), connectors);
+    awaitPolledEvents();
+    pipeline.databases.runHousekeeping();
+    pipeline.relays.restartOneOfEachKind();
+    awaitPolledEvents();
+    connectors = pipeline.relays.shutDown();
+    pipeline.relays.restartOn(Worker.current(), connectors);
+
+    assertAllDeliveredInOrder();
+  }
+
+  @Test
+  void should_wait_for_install_if_the_plugin_is_upgraded_before_the_database() throws Exception {
+    RELEASE.assumeBuilt();
+    install(Worker.current());
+    pipeline.relays.createWithoutWaiting();
+    pipeline.writers.startLoad();
+    awaitPolledEvents();
+    List<Event> waiting =
+        pipeline.writers.committed().stream().filter(event -> !isPolled(event)).toList();
+    assertThat(pipeline.topics.undelivered(waiting)).isNotEmpty().isEqualTo(waiting);
+
+    Outboxctl.Result result = pipeline.databases.install(Worker.current().environment());
+
+    assertThat(result.exitCode()).as("install: %s", result).isZero();
+    pipeline.databases.assertUpgraded();
+    assertAllDeliveredInOrder();
+  }
+
+  private void install(Worker worker) throws Exception {
+    pipeline = new Pipeline(RELEASE, worker);
+    pipeline.databases.installRelease();
+    pipeline.databases.createReleasedSlots();
+  }
+
+  private void awaitPolledEvents() throws Exception {
+    pipeline.writers.awaitProgress();
+    pipeline.topics.awaitDelivery(
+        pipeline.writers.committed().stream().filter(PartialUpgradeIT::isPolled).toList());
+  }
+
+  private static boolean isPolled(Event event) {
+    return event.table().equals(Outbox.POLLED.qualifiedName());
+  }
+
+  private void assertAllDeliveredInOrder() throws Exception {
+    pipeline.awaitFlow();
+    pipeline.writers.stopLoad();
+    pipeline.topics.awaitDelivery(pipeline.writers.committed());
+    pipeline.topics.assertInOrder(pipeline.writers.committed());
+    assertThat(pipeline.databases.producerAdmin.column("SELECT possible_gap FROM outbox_status"))
+        .containsOnlyNulls();
   }
 }

@@ -35,6 +35,7 @@ final class Relays {
     cdc =
         cdcConnectors(
             this::released,
+            "outbox-cdc-wal-message.json",
             release == Release.V0_1_0 ? Relays::listingTable : (outbox, file) -> file);
     polling =
         withExplicitTopic(Outbox.POLLED, released("outbox-polling.json"))
@@ -45,6 +46,7 @@ final class Relays {
 
   private List<ConnectorFile> cdcConnectors(
       Function<String, ConnectorFile> presets,
+      String presetForMessages,
       BiFunction<Outbox, ConnectorFile, ConnectorFile> tables) {
     List<ConnectorFile> connectors = new ArrayList<>();
     connectors.add(presets.apply("outbox-cdc.json"));
@@ -52,7 +54,7 @@ final class Relays {
         tables
             .apply(
                 Outbox.CUSTOM,
-                reading(Outbox.CUSTOM.slot, presets.apply("outbox-cdc-wal-message.json")))
+                reading(Outbox.CUSTOM.slot, presets.apply(presetForMessages)))
             .with("transforms.guard.on.violation", "quarantine")
             .with(GUARD_LIMIT, String.valueOf(Event.PAYLOAD_LIMIT)));
     for (String slot : Outbox.SHARDED.slots()) {
@@ -76,13 +78,17 @@ final class Relays {
 
   /** The default outbox and the polled one park an oversized event, if the release can. */
   void create() {
+    createWithoutWaiting();
+    awaitRunning();
+  }
+
+  void createWithoutWaiting() {
     String limit = String.valueOf(Event.PAYLOAD_LIMIT);
     for (ConnectorFile connector : cdc) {
       boolean parks = connector.equals(cdc.get(0)) && release.isAtLeast(Release.V0_5_0);
       rest().create(parks ? connector.with(GUARD_LIMIT, limit) : connector);
     }
     rest().create(polling.with("payload.max.bytes", limit));
-    awaitRunning();
   }
 
   /** A task reads the schema when it starts. */
@@ -116,16 +122,19 @@ final class Relays {
         .until(() -> rest().get("/connectors").size() == all().size());
   }
 
+  void stopCdc() {
+    cdc.forEach(connector -> rest().stop(connector.name()));
+  }
+
   /** Keeps names and offsets, and returns when OutboxCdcSource has stored an offset for each. */
   void switchToCurrentPresets() {
-    currentPresets().forEach(rest()::put);
+    for (ConnectorFile preset : cdcConnectors(this::current, "outbox-cdc.json", (outbox, file) -> file)) {
+      rest().put(preset);
+      rest().resume(preset.name());
+    }
     await("offsets of OutboxCdcSource")
         .atMost(UpgradeIT.TIMEOUT)
         .until(() -> areOfOutboxCdcSource(offsets()));
-  }
-
-  List<ConnectorFile> currentPresets() {
-    return cdcConnectors(this::current, (outbox, file) -> file);
   }
 
   /** Whether OutboxCdcSource has stored the offset of each CDC connector. */
@@ -176,7 +185,7 @@ final class Relays {
     return Stream.concat(cdc.stream(), Stream.of(polling)).toList();
   }
 
-  ConnectRest rest() {
+  private ConnectRest rest() {
     return worker.rest();
   }
 

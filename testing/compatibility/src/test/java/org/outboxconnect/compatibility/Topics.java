@@ -1,5 +1,7 @@
 package org.outboxconnect.compatibility;
 
+import java.util.HashSet;
+import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,7 +34,8 @@ final class Topics implements AutoCloseable {
   private static final Set<String> VARIABLE_HEADERS = Set.of("outbox.lsn", "outbox.reason");
 
   private final KafkaConsumer<byte[], byte[]> consumer;
-  private final Map<UUID, ConsumerRecord<byte[], byte[]>> firstDeliveries = new LinkedHashMap<>();
+  private final Map<UUID, ConsumerRecord<byte[], byte[]>> firstDeliveries = new HashMap<>();
+  private final Map<UUID, Set<String>> values = new HashMap<>();
 
   Topics(String bootstrapServers) {
     consumer =
@@ -80,21 +83,28 @@ final class Topics implements AutoCloseable {
     return ids.stream().filter(id -> !firstDeliveries.containsKey(id)).toList();
   }
 
-  /** The topics in which any of these IDs has arrived, up to their current ends. */
-  List<String> topicsOf(Collection<String> ids) {
+  /** Waits until records with this many different values have arrived under the event's ID. */
+  void awaitValues(Event event, int count) {
     await()
         .atMost(UpgradeIT.TIMEOUT)
         .pollInSameThread()
-        .until(
+        .untilAsserted(
             () -> {
               poll();
-              return consumer.endOffsets(consumer.assignment()).entrySet().stream()
-                  .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
+              assertThat(values.get(event.id())).as("values of %s", event).hasSize(count);
             });
-    return firstDeliveries.entrySet().stream()
-        .filter(delivery -> ids.contains(delivery.getKey().toString()))
-        .map(delivery -> delivery.getValue().topic())
-        .toList();
+  }
+
+  /** Checks that each aggregate's events, which are given in commit order, first arrived so. */
+  void assertInOrder(List<Event> events) {
+    events.stream()
+        .collect(Collectors.groupingBy(event -> event.topic() + " " + event.aggregateId()))
+        .forEach(
+            (aggregate, own) ->
+                assertThat(own.stream().map(this::offset).toList())
+                    .as("offsets of %s", aggregate)
+                    .hasSizeGreaterThan(1)
+                    .isSorted());
   }
 
   long offset(Event event) {
@@ -150,7 +160,9 @@ final class Topics implements AutoCloseable {
       for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
         Header id = record.headers().lastHeader(idHeader(record.topic()));
         assertThat(id).as("id header of a record in %s", record.topic()).isNotNull();
-        firstDeliveries.putIfAbsent(UUID.fromString(text(id.value())), record);
+        UUID eventId = UUID.fromString(text(id.value()));
+        firstDeliveries.putIfAbsent(eventId, record);
+        values.computeIfAbsent(eventId, unused -> new HashSet<>()).add(text(record.value()));
       }
     }
   }

@@ -56,6 +56,7 @@ abstract class UpgradeIT {
   private List<String> releasedRecords;
   private List<UUID> waitingRecords;
   private List<String> lostRows;
+  private OutboxctlOutput output;
 
   @BeforeParameterizedClassInvocation(injectArguments = false)
   void runReleaseAndUpgrade() throws Exception {
@@ -68,6 +69,9 @@ abstract class UpgradeIT {
     writers = pipeline.writers;
     Worker current = Worker.current();
     runRelease();
+    if (release == Release.V0_1_0) {
+      relays.stopCdc(); // Debezium's own class must not run on the new schema.
+    }
     StoredConnectors connectors = relays.shutDown();
     waitingRecords = hasExplicitTopics() ? writers.produce() : List.of();
     if (hasHeldEvents()) {
@@ -110,6 +114,9 @@ abstract class UpgradeIT {
 
     Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
     consume(pipeline.releasedClient, deliveredByRelease);
+    if (release == Release.LATEST) {
+      output = new OutboxctlOutput(release, parked.get(0), quarantined, deadLetters.get(0));
+    }
     if (hasSafetyCopies()) {
       databases.copyEveryEvent(Outbox.CUSTOM);
     }
@@ -127,8 +134,8 @@ abstract class UpgradeIT {
   /** Leaves events of every write mode that are no longer in their slots. */
   private void spillWithRelease() throws Exception {
     writers.writeToAll();
-    for (Outbox outbox : List.of(Outbox.DEFAULT, Outbox.CUSTOM, Outbox.SHARDED)) {
-      outboxctl(release.outboxctlJar(), "spill --yes --outbox " + outbox.qualifiedName());
+    for (Outbox outbox : Outbox.WITH_SLOTS) {
+      databases.runReleased("spill --yes --outbox " + outbox.qualifiedName());
     }
     assertThat(
             databases.producerAdmin.column(
@@ -139,23 +146,25 @@ abstract class UpgradeIT {
   private void migrateUnderLoad() throws Exception {
     writers.startLoad();
     writers.awaitProgress();
+    // The conversion moves and marks rows. Spilled events and safety copies become rows, whose
+    // delivery other tests check.
+    Database producer = databases.producerAdmin;
     List<StoredRows> tables = new ArrayList<>();
-    for (Outbox outbox : Outbox.values()) {
-      tables.add(StoredRows.read(databases.producerAdmin, outbox.qualifiedName()));
+    for (Outbox outbox : Outbox.WITH_SLOTS) {
+      tables.add(StoredRows.read(producer, outbox.qualifiedName(), "true", "position", "published_at"));
     }
-    tables.add(StoredRows.read(databases.producerAdmin, "mail_events_parked"));
+    tables.add(StoredRows.read(producer, Outbox.POLLED.qualifiedName(), "true"));
+    tables.add(StoredRows.read(producer, "mail_events_parked", "true"));
     if (hasHeldEvents()) {
-      tables.add(StoredRows.read(databases.producerAdmin, "outbox_held"));
-      tables.add(StoredRows.read(databases.producerAdmin, "outbox_quarantined"));
-    }
-    if (hasSafetyCopies()) {
-      for (String table : List.of("outbox_copies", "outbox_copying", "outbox_copy_times")) {
-        tables.add(StoredRows.read(databases.producerAdmin, table));
-      }
+      tables.add(
+          StoredRows.read(
+              producer, "outbox_held", "state <> 'spilled'", "transaction_id", "relation", "change", "row_position"));
+      tables.add(StoredRows.read(producer, "outbox_quarantined", "true"));
     }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
-      tables.add(StoredRows.read(databases.consumerAdmin, table));
+      tables.add(StoredRows.read(databases.consumerAdmin, table, "true"));
     }
+
     int writtenBefore = writers.committed().size();
 
     writers.atFullRate(databases::upgrade);
@@ -197,14 +206,11 @@ abstract class UpgradeIT {
   /** Runs first, because other tests resolve the parked events and dead letters. */
   @Test
   @Order(1)
-  void should_keep_the_output_of_outboxctl(@TempDir Path folder) throws Exception {
+  void should_keep_the_output_of_outboxctl() throws Exception {
     assumeTrue(release == Release.LATEST, "its output includes that of the earlier releases");
     topics.awaitDelivery(writers.committed());
-    OutboxctlOutput output = new OutboxctlOutput(release, folder);
-    output.compareProducerCommands(parked.get(0), quarantined);
-    output.compareConsumerCommands(deadLetters.get(0));
-    output.compareFileCommands();
-    output.assertAll();
+
+    output.assertKeptByCurrent();
   }
 
   @Test
@@ -246,12 +252,12 @@ abstract class UpgradeIT {
   void should_register_the_current_relays_without_a_gap() throws Exception {
     assertThat(
             databases.producerAdmin.column(
-                "SELECT concat_ws(' ', outbox_table, relay, messages, possible_gap) FROM outbox_status"))
+                "SELECT concat_ws(' ', outbox_table, relay, possible_gap) FROM outbox_status"))
         .containsExactlyInAnyOrder(
-            "public.outbox cdc f",
-            "billing.invoice_events cdc t",
-            "shipping.shipment_events cdc f",
-            "public.mail_events polling f");
+            "public.outbox cdc",
+            "billing.invoice_events cdc",
+            "shipping.shipment_events cdc",
+            "public.mail_events polling");
   }
 
   @Test
@@ -287,13 +293,7 @@ abstract class UpgradeIT {
   }
 
   @Test
-  void should_deliver_a_released_fallback_row() throws Exception {
-    if (release == Release.V0_1_0) { // later relays publish fallback rows themselves
-      assertThat(topics.undelivered(List.of(fallback))).containsExactly(fallback);
-      databases.producerAdmin.execute(
-          "DO $$ BEGIN WHILE outbox_resend(keep_rows => true) > 0 LOOP COMMIT; END LOOP; END $$");
-    }
-
+  void should_deliver_a_released_fallback_row() {
     topics.awaitDelivery(List.of(fallback));
   }
 
@@ -323,7 +323,7 @@ abstract class UpgradeIT {
     assertThat(topics.undelivered(parkedUnderCdc)).isEqualTo(parkedUnderCdc);
 
     // The current presets have lifted the limit.
-    outboxctl(Current.outboxctlJar(), "parked retry --all --yes --outbox outbox");
+    outboxctl("parked retry --all --yes --outbox outbox");
 
     topics.awaitDelivery(parkedUnderCdc);
     assertThat(parkedUnderCdc.stream().map(topics::offset).toList()).isSorted();
@@ -341,9 +341,7 @@ abstract class UpgradeIT {
     assertThat(topics.bytes(quarantined)).doesNotContain(payload);
 
     assertThat(
-            outboxctl(
-                Current.outboxctlJar(),
-                "quarantine show --payload --outbox billing.invoice_events " + quarantined.id()))
+            outboxctl("quarantine show --payload --outbox billing.invoice_events " + quarantined.id()))
         .contains(payload);
   }
 
@@ -389,22 +387,8 @@ abstract class UpgradeIT {
     MonitorFiles.checkHistory(release, databases.producerAdmin, folder);
   }
 
-  @Test
-  @Order(Order.DEFAULT + 1)
-  void should_drop_probes_after_a_switch_to_debeziums_class() throws Exception {
-    assumeTrue(release == Release.V0_1_0, "once is enough");
-    new ProbeSwitch(pipeline).toDebezium();
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 2)
-  void should_roll_back_without_publishing_a_probe() throws Exception {
-    assumeTrue(release.isAtLeast(Release.V0_8_0), "the manual has no rollback to this release");
-    new ProbeSwitch(pipeline).backTo(release);
-  }
-
-  private static String outboxctl(Path jar, String arguments) throws Exception {
-    Outboxctl.Result result = new Outboxctl(jar, OutboxctlOutput.environment()).run(arguments);
+  private static String outboxctl(String arguments) throws Exception {
+    Outboxctl.Result result = new Outboxctl(Current.outboxctlJar(), Worker.current().environment()).run(arguments);
     assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
     return result.out();
   }

@@ -84,6 +84,14 @@ final class Worker {
     return cluster.rest();
   }
 
+  /** Points outboxctl at the producer's database, the broker and this worker. */
+  Map<String, String> environment() {
+    Map<String, String> environment = new HashMap<>(Servers.environment(DATABASE));
+    environment.put("OUTBOXCTL_CONNECT", restUrl());
+    environment.put("OUTBOXCTL_BOOTSTRAP_SERVER", Servers.kafka());
+    return environment;
+  }
+
   String restUrl() {
     return cluster.worker(0).restUrl();
   }

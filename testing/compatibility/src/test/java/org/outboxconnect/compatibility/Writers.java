@@ -104,6 +104,10 @@ final class Writers implements AutoCloseable {
     }
   }
 
+  boolean hasLoad() {
+    return !loads.isEmpty();
+  }
+
   void atFullRate(Step step) throws Exception {
     isAtFullRate = true;
     try {
