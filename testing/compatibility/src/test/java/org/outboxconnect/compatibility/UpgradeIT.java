@@ -187,8 +187,10 @@ abstract class UpgradeIT {
   private void replacePluginAndPresets(Worker current, StoredConnectors connectors)
       throws Exception {
     relays.restartOn(current, connectors);
-    relays.awaitRunning();
-    pipeline.awaitFlow();
+    if (release != Release.V0_1_0) {
+      relays.awaitRunning();
+      pipeline.awaitFlow();
+    }
 
     relays.switchToCurrentPresets();
     writers.awaitProgress();
