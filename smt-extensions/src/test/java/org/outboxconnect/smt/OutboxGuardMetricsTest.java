@@ -29,7 +29,7 @@ class OutboxGuardMetricsTest {
   @Test
   void should_show_zeroes_for_every_rule_and_operation_when_nothing_has_happened() {
     assertThat(metrics.counts())
-        .hasSize(1 + 16 + 4)
+        .hasSize(1 + 15 + 4)
         .containsKeys(
             "records-passed-total",
             "records-quarantined-total rule=topic-name",

@@ -306,7 +306,6 @@ class ServerRefusalIT {
       assertNoValues(refusal, "23514");
     } finally {
       database.execute("DROP TABLE daily");
-      database.execute("CREATE PUBLICATION outbox FOR TABLE outbox WITH (publish = 'insert')");
     }
   }
 

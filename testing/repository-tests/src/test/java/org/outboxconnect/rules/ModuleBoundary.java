@@ -207,8 +207,6 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "org.outboxconnect.smt",
                           "org.outboxconnect.smt.internal.row", // the task applies the rules
                           "org.outboxconnect.smt.internal.plugin",
-                          "org.outboxconnect.smt.internal.message",
-                          "org.outboxconnect.smt.internal.wal",
                           POSTGRESQL_STORE,
                           RELAY))
                   .toList()),

@@ -10,13 +10,13 @@ import java.util.function.IntFunction;
  *
  * @param <E> the type of the entries
  */
-public final class LastFew<E> {
+final class LastFew<E> {
 
   /**
    * The maximum number of entries. The cache is used for the schemas of tables, and a connector
    * needs fewer entries than this: it reads a table or two, each with one schema at a time.
    */
-  public static final int CAPACITY = 16;
+  static final int CAPACITY = 16;
 
   private final IntFunction<E[]> array;
   private volatile E[] entries; // add() replaces the array, and never changes it
@@ -25,18 +25,18 @@ public final class LastFew<E> {
    * Creates an empty cache. The argument creates an array of entries with a given length, for
    * example {@code Entry[]::new}.
    */
-  public LastFew(IntFunction<E[]> array) {
+  LastFew(IntFunction<E[]> array) {
     this.array = array;
     this.entries = array.apply(0);
   }
 
   /** Returns all entries, newest first. The caller must not change the array. */
-  public E[] entries() {
+  E[] entries() {
     return entries;
   }
 
   /** Adds an entry. */
-  public void add(E entry) {
+  void add(E entry) {
     E[] before = entries;
     E[] after = array.apply(Math.min(before.length + 1, CAPACITY));
     after[0] = entry;

@@ -14,7 +14,6 @@ import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
-import org.outboxconnect.spring.it.SoakOnBoot3;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -23,7 +22,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** A service must start and write although a migration needs an administrator first. */
 @Tag("extended")
-@SoakOnBoot3
 @ExtendWith(OutputCaptureExtension.class)
 class RefusedMigrationIT {
 

@@ -4,26 +4,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
-/**
- * Decides which changes of a slot can be events. Both the connector and {@code outboxctl spill} use
- * this class. That command moves the events of a stalled slot into a table. If the command dropped
- * a change that the connector considers an event, the connector could never deliver that event.
- */
+/** Decides which tables of a slot's changes can have events. */
 public final class OutboxChanges {
 
   private static final List<String> EVENT_COLUMNS =
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
-
-  private static final String PREFIX = "outbox.";
-
-  /**
-   * How many characters of a logical decoding message's prefix are kept. The prefix of every outbox
-   * is shorter.
-   */
-  private static final int MAX_PREFIX = 200;
 
   /**
    * The query that recognizes tables which have the columns of an event, but are not outboxes. It
@@ -72,30 +59,5 @@ public final class OutboxChanges {
             table,
             columns.contains("position"),
             publication);
-  }
-
-  /**
-   * Whether a row of an outbox is a <i>probe</i>. A probe is a test row with which the connector
-   * checks that inserts arrive through its slot. It is never published.
-   */
-  public static boolean isProbe(@Nullable Object aggregateType, @Nullable Object eventType) {
-    return "org.outboxconnect.Probe".equals(eventType) && "outbox-probe".equals(aggregateType);
-  }
-
-  /**
-   * Whether a logical decoding message with this prefix is meant for an outbox. This ignores case,
-   * as Debezium's lists of prefixes do.
-   */
-  public static boolean isMeantForOutbox(String prefix) {
-    return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
-  }
-
-  /**
-   * Shortens a message's prefix to the part that decides which outbox the message belongs to. The
-   * limit is needed because any database role can write a message with a very long prefix, and the
-   * connector caches its decision for each prefix.
-   */
-  public static String significantPart(String prefix) {
-    return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX));
   }
 }

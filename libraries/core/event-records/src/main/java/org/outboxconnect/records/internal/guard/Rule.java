@@ -22,8 +22,7 @@ public enum Rule {
   PARTITION("add partitions to the topic"),
   TOPIC_LIMIT("raise the topic's max.message.bytes, or set producer.override.compression.type"),
   TOPIC_KEY("give the record a key, or turn the topic's compaction off"),
-  TOPIC_TIMESTAMP("correct the timestamp, or raise the topic's limit for it"),
-  MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
+  TOPIC_TIMESTAMP("correct the timestamp, or raise the topic's limit for it");
 
   /**
    * Holds a hint that several rules share. The hint cannot be a static field of the enum itself,
