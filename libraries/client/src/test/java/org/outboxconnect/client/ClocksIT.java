@@ -116,7 +116,7 @@ class ClocksIT {
         .extracting(DecodedEvent::eventType)
         .containsExactly("first", "second", "third");
     assertThat(database.query("SELECT event_type FROM outbox ORDER BY position"))
-        .isEqualTo(mode == OutboxMode.RETAINED ? List.of("first", "second", "third") : List.of());
+        .containsExactly("first", "second", "third");
   }
 
   @Test

@@ -145,7 +145,7 @@ class HostileConditionsIT {
     assertThat(database.query("SELECT name FROM business")).containsExactly("row");
     assertThat(relayed()).containsExactly("Before", "After");
     assertThat(database.query("SELECT event_type FROM outbox ORDER BY position"))
-        .isEqualTo(mode == OutboxMode.RETAINED ? List.of("Before", "After") : List.of());
+        .containsExactly("Before", "After");
   }
 
   @Test

@@ -90,8 +90,8 @@ class ExamplesIT {
         .returns("42", event -> event.aggregateId())
         .returns("OrderPlaced", event -> event.eventType())
         .returns("{\"total\": 7}", event -> event.payload());
-    assertThat(database.query("SELECT aggregate_id FROM outbox"))
-        .isEqualTo(mode == OutboxMode.RETAINED ? List.of("42") : List.of());
+    assertThat(database.query("SELECT aggregate_id || ' ' || (transient IS TRUE) FROM outbox"))
+        .containsExactly("42 " + (mode != OutboxMode.RETAINED));
   }
 
   @ParameterizedTest

@@ -50,7 +50,8 @@ class RefusedMigrationIT {
       throws Exception {
     migrateTo(36);
     jdbc.execute("SELECT outbox_create('public', 'outbox', 'refused', 'refused')");
-    jdbc.execute("CREATE PUBLICATION refused FOR TABLE outbox WITH (publish = 'insert')");
+    jdbc.execute(
+        "CREATE PUBLICATION refused FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')");
     jdbc.execute("SELECT pg_create_logical_replication_slot('refused', 'pgoutput')");
     try {
       startAndWrite();
@@ -67,6 +68,7 @@ class RefusedMigrationIT {
   /** Before version 37, the housekeeping marks the rows, and the relay does not. */
   private void requireMarkingOfDeliveredRows() throws SQLException {
     OutboxHousekeeping housekeeping = OutboxHousekeeping.of(database.dataSource());
+    housekeeping.markPublished(); // It will mark only the rows that are written after this call.
     jdbc.execute("SELECT outbox_append('order', 'retained', 'Placed', '{}')");
     for (int call = 0; call < 3; call++) {
       housekeeping.markPublished();
