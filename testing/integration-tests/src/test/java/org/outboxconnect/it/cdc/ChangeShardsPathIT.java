@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.testing.RequiredTool;
 
-/** From two shards to three while services write, by the steps of sharding.md. */
+/** From two shards to three while services write, by the commands of sharding.md. */
 @Tag("extended")
 @RequiredTool("psql")
 class ChangeShardsPathIT {
@@ -22,6 +22,8 @@ class ChangeShardsPathIT {
     ShardSet two = new ShardSet(PIPELINE, 2);
     two.replaceTheOnlyRelay();
     two.createConnectors();
+    List<String> commands = ReadmeCommands.of("sharding.md", "## Changing the number of shards");
+    assertThat(commands).hasSize(2);
 
     try (ShardLoad load = ShardLoad.start(PIPELINE);
         TopicReader reader = PIPELINE.reader(ShardLoad.TOPIC)) {
@@ -30,13 +32,13 @@ class ChangeShardsPathIT {
 
       two.stopConnectors();
       ReadmeCommands.outboxctl(PIPELINE, "drop-slot");
-      PIPELINE.run("SELECT outbox_create('sales', 'outbox', shards => 3)");
-      PIPELINE.createSlot();
+      two.run(commands.get(0));
       assertThat(PIPELINE.texts("SELECT id FROM outbox"))
           .as("events of the old shards")
           .isNotEmpty();
       new ShardSet(PIPELINE, 3).createConnectors();
       two.deleteConnectors();
+      two.run(commands.get(1));
 
       assertThat(load.longestTransaction()).isLessThan(Duration.ofSeconds(5));
       assertThat(PIPELINE.texts("SELECT slot_name FROM pg_replication_slots ORDER BY 1"))

@@ -137,7 +137,8 @@ enum OperatorAction implements Fault {
 
       polling.stop(pipeline);
       scenario.awaitCommits(MEANWHILE);
-      RelayChange.toCdc(pipeline, () -> pipeline.rest().resume(CONNECTOR));
+      RelayChange.prepareCdc(pipeline);
+      pipeline.rest().resume(CONNECTOR);
       operator.awaitRecovery();
       assertThat(operator.status("relay")).isEqualTo("cdc");
       return "the polling relay delivered without a slot, then CDC again";

@@ -8,10 +8,12 @@ import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** One relay takes over from the other, by the steps of docs/operations/switching-relays.md. */
+/** One relay takes over from the other, by the commands of docs/operations/switching-relays.md. */
 abstract sealed class RelayChange implements Fault {
 
   static final String POLLING = "outbox-polling";
+
+  private static final String PAGE = "switching-relays.md";
 
   /** Events that are committed while neither relay runs. */
   static final int MEANWHILE = 500;
@@ -71,7 +73,8 @@ abstract sealed class RelayChange implements Fault {
       CdcPipeline pipeline = scenario.pipeline();
       host.stop(pipeline);
       scenario.awaitCommits(MEANWHILE);
-      toCdc(pipeline, pipeline::createConnector);
+      prepareCdc(pipeline);
+      pipeline.createConnector();
       scenario.awaitArrival();
       pipeline.awaitStreaming();
       return "CDC has delivered what polling left";
@@ -118,18 +121,15 @@ abstract sealed class RelayChange implements Fault {
 
   /** The steps after the CDC connector has stopped. */
   static void toPolling(CdcPipeline pipeline, PollingHost host) throws Exception {
-    pipeline.run(
-        "GRANT outbox_poller TO " + CdcPipeline.RELAY, "SELECT outbox_set_relay('switching')");
+    pipeline.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    ReadmeCommands.run(
+        pipeline, ReadmeCommands.of("slot-recovery.md", "### Dropping it with psql").get(0));
+    ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
     host.start(pipeline);
-    pipeline.run("SELECT outbox_set_relay('polling')");
-    ReadmeCommands.outboxctl(pipeline, "drop-slot");
   }
 
-  /** The steps after the polling relay has stopped. */
-  static void toCdc(CdcPipeline pipeline, Runnable startConnector) throws Exception {
-    pipeline.run("SELECT outbox_set_relay('switching')");
-    pipeline.createSlot();
-    startConnector.run();
-    pipeline.run("SELECT outbox_set_relay('cdc')");
+  /** The step between the end of the polling relay and the start of the CDC connector. */
+  static void prepareCdc(CdcPipeline pipeline) throws Exception {
+    ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From polling to CDC").get(0));
   }
 }

@@ -10,10 +10,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.testing.RequiredTool;
 
 /** From polling to CDC and back while services write: no consumer notices but for repeats. */
 @Tag("extended")
 @Timeout(600)
+@RequiredTool("psql")
 class RelayChangeIT {
 
   @Nested
