@@ -396,7 +396,11 @@ final class CdcSimulation {
         throw new AssertionError(
             "The relay does not finish, and has not delivered " + ledger.outstanding());
       } else if (worker.takeLongBackoff()) {
-        writers.commitValidEvent();
+        // Only an event that passes tells failing events from an outage.
+        writers.commitValidEvent(
+            broker.is("order", Access.UNAVAILABLE)
+                ? "invoice"
+                : schedule.oneOf(Writers.AGGREGATE_TYPES));
       }
       step();
     }

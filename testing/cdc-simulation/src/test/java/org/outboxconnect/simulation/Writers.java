@@ -130,11 +130,6 @@ final class Writers {
     }
   }
 
-  /** Only an event that passes tells failing events from an outage. */
-  void commitValidEvent() {
-    commitValidEvent(schedule.oneOf(AGGREGATE_TYPES));
-  }
-
   void commitValidEvent(String type) {
     var unused = commit(type, "new" + (lastNumber + 1), Event.Payload.VALID);
   }
