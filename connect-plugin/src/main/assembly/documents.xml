@@ -26,7 +26,7 @@
         <include>schema/install/*.sql</include>
         <include>schema/migrations/**/*.sql</include>
         <include>schema/admin/**/*.sql</include>
-        <include>schema/recovery/**/*.sql</include>
+        <include>schema/upgrade/**/*.sql</include>
         <include>connector-configs/outbox-*.json</include>
         <include>connector-configs/*.properties</include>
       </includes>

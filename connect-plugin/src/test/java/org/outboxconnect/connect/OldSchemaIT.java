@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.CdcDatabase;
 import org.outboxconnect.connect.internal.cdc.DrivenCdcTask;
 
@@ -30,10 +32,14 @@ class OldSchemaIT {
     }
   }
 
-  @Test
-  void should_stream_nothing_and_name_the_command() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void should_deliver_nothing_and_name_the_command(boolean hasSlot) throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
-      database.run(STATE_VERSION.formatted(34), "SELECT outbox_write('order', 'a', 'Placed', '1')");
+      if (!hasSlot) {
+        database.run("SELECT pg_drop_replication_slot('outbox')");
+      }
+      database.run(STATE_VERSION.formatted(36), "SELECT outbox_write('order', 'a', 'Placed', '1')");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         assertThatThrownBy(() -> task.await(1)).hasMessageContaining("run outboxctl install");

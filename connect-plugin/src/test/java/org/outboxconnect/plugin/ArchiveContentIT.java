@@ -56,7 +56,7 @@ class ArchiveContentIT {
   @ValueSource(strings = {FULL, SLIM})
   void should_hold_exactly_the_listed_files_when_assembled(String name) throws Exception {
     List<String> expected = new ArrayList<>(goldenList(name));
-    for (String sql : List.of("install", "migrations", "admin", "one-table", "recovery")) {
+    for (String sql : List.of("install", "migrations", "admin", "one-table", "upgrade")) {
       expected.addAll(sources("schema/" + sql, ".*\\.sql"));
     }
     expected.addAll(sources("connector-configs", "outbox-.*\\.json|.*\\.properties"));

@@ -72,8 +72,8 @@ class CdcValidationIT {
           publication.name                       | OrderEvents    | without capitals
           publication.name                       | a,outbox       | without capitals
           publication.name                       | missing        | does not exist
-          publication.name                       | empty          | rely on slot
-          publication.name                       | other_service  | rely on slot
+          publication.name                       | empty          | is registered for
+          publication.name                       | other_service  | is registered for
           reader                                 | own            | direct
           slot.nmae                              | outbox         | did you mean slot.name
           databse.sslmode                        | verify-full    | did you mean database.sslmode

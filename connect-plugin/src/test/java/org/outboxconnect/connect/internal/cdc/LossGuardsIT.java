@@ -96,10 +96,10 @@ class LossGuardsIT {
   }
 
   @Test
-  void should_reject_parking_for_a_role_that_may_not_hold_events() throws Exception {
-    database.run("REVOKE ALL ON FUNCTION outbox_cdc_hold FROM outbox_relay");
+  void should_reject_a_role_that_may_not_call_the_relay_s_functions() throws Exception {
+    database.run("REVOKE ALL ON FUNCTION outbox_cdc_settle FROM outbox_relay");
 
-    assertThat(errors(parking()).get("transforms.guard.on.violation")).contains("1_roles.sql");
+    assertThat(errors(parking()).get("database.user")).contains("1_roles.sql");
   }
 
   @Test
@@ -122,7 +122,7 @@ class LossGuardsIT {
     parkTwoEvents();
     database.run(
         "DELETE FROM outbox WHERE aggregate_id = 'first'",
-        "UPDATE outbox_held SET outbox_table = NULL, row_position = NULL, topic = '', reason = 'message', column_names = '{prefix,content}', column_types = '{TEXT,BYTEA}', column_texts = ARRAY['outbox.junk', '\\x78'] WHERE 'first' = ANY (column_texts)",
+        "UPDATE outbox_held SET row_position = NULL, topic = '', reason = 'message', column_names = '{prefix,content}', column_types = '{TEXT,BYTEA}', column_texts = ARRAY['outbox.junk', '\\x78'] WHERE 'first' = ANY (column_texts)",
         "SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
 
     try (DrivenCdcTask task = new DrivenCdcTask(parking())) {

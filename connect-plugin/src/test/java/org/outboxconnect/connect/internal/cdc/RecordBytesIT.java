@@ -63,11 +63,11 @@ class RecordBytesIT {
           "ALTER TABLE renamed RENAME TO moved");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings("reader", reader))) {
-        task.await(4);
+        task.await(5); // The renamed outbox's event comes from both the slot and the table.
 
-        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(1);
+        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(2);
         assertThat(task.events.stream().map(RecordBytesIT::keyAndValue))
-            .hasSize(4)
+            .hasSize(5)
             .containsOnly(
                 List.of(
                     "{\"schema\":{\"type\":\"string\",\"optional\":false},\"payload\":\"o-1\"}",

@@ -11,8 +11,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.stack.process.Wait;
 
@@ -44,25 +42,6 @@ class TaskFailuresIT {
       assertFails(task, "may not call", "outboxctl install");
       database.install();
       Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void should_wait_for_the_upgrade_of_an_older_schema(boolean hasSlot) throws Exception {
-    try (CdcDatabase database = new CdcDatabase()) {
-      if (!hasSlot) {
-        database.dropSlots();
-      }
-      database.write("outbox_write", 1, 1);
-      database.run(
-          "CREATE OR REPLACE FUNCTION outbox_installed_version() RETURNS integer LANGUAGE sql AS 'SELECT 36'");
-
-      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        assertFails(task, "older than V37", "run outboxctl install");
-      }
-      assertThat(database.pending()).containsExactly(1);
-      assertThat(database.has("SELECT 1 FROM pg_replication_slots")).isEqualTo(hasSlot);
     }
   }
 

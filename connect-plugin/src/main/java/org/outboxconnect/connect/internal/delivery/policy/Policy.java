@@ -26,8 +26,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * <i>hold</i> a topic's events is to postpone them while the events of other topics are sent.
  *
  * <p>A task's <i>successor</i> is the task that replaces it after a restart. To <i>probe</i> an
- * event is to try it on a copy of the SMTs and converters, without sending it. This is unrelated to
- * the test row that is also called a probe.
+ * event is to try it on a copy of the SMTs and converters, without sending it.
  *
  * <p>A <i>suspect</i> is an event at which an earlier task has failed; see {@link Suspects}. One
  * failure does not show whether the event is at fault, or whether an outage makes every event fail.

@@ -42,7 +42,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
    */
   private static final String MAY_USE_OWN_SCHEMA =
       """
-      SELECT min(nspname::text) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_marks'
+      SELECT min(nspname::text) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_registry'
       HAVING bool_and(nspname = ?::name AND has_schema_privilege(relnamespace, 'USAGE'))
       """;
 
