@@ -146,7 +146,9 @@ class AuditIT {
         .contains("discarded")
         .doesNotContain("outboxctl replay");
 
-    shop.run("UPDATE outbox SET published_at = now() WHERE position = 1");
+    shop.run(
+        "UPDATE outbox SET published_at = now() WHERE position = 1",
+        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
     shop.start(
         shop.connector("outbox-cdc.json")
             .with("transforms.guard.on.violation", "quarantine")

@@ -66,6 +66,9 @@ class CleanupIT {
   void should_keep_running_after_failures_and_cover_new_outboxes(@TempDir Path folder)
       throws Exception {
     Path log = folder.resolve("log");
+    db.run(
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, published_at)"
+            + " VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', now())");
     db.start(db.connector("outbox-cdc.json"));
     Process job =
         db.ctl().withoutKafka().start(log, "cleanup", "--keep", "0s", "--every", "1s", "--yes");
@@ -73,7 +76,7 @@ class CleanupIT {
       Wait.require(
           "the first round",
           Installation.DEADLINE,
-          () -> Files.readString(log).contains("Step 1 of 1"));
+          () -> Files.readString(log).contains("deleted 1 rows"));
       db.run("ALTER FUNCTION outbox_cleanup RENAME TO hidden");
       Wait.require(
           "a failed round",
