@@ -30,7 +30,7 @@ final class StatusReport {
   private static final String ONE_TABLE = "one_table";
 
   /** The number of pending rows up to which PostgreSQL's {@code outbox_status} counts exactly. */
-  private static final long EXACT_PENDING_ROWS = 100_000;
+  private static final long EXACT_PENDING_ROWS = 10_000;
 
   /**
    * The database schema that the findings being added are about. A database can have Outbox Connect

@@ -67,8 +67,8 @@ class CleanupIT {
       throws Exception {
     Path log = folder.resolve("log");
     db.run(
-        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, published_at)"
-            + " VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', now())");
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at, published_at)"
+            + " VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', '2020-01-01', now())");
     db.start(db.connector("outbox-cdc.json"));
     Process job =
         db.ctl().withoutKafka().start(log, "cleanup", "--keep", "0s", "--every", "1s", "--yes");

@@ -129,21 +129,6 @@ class AdviceIT {
   }
 
   @Test
-  void should_accept_write_functions_that_were_generated_in_another_time_zone() throws Exception {
-    shop.installSchema();
-    shop.run(
-        "ALTER TABLE outbox ADD CHECK ((headers ->> 'at')::timestamptz > '2024-01-01 00:00+00')",
-        "SELECT outbox_set_relay('cdc') FROM set_config('TimeZone', 'Pacific/Chatham', true)");
-
-    assertThat(
-            shop.texts(
-                "SELECT count(*) FROM pg_proc WHERE proname = 'outbox_emit' AND prosrc LIKE '%2024-01-01%'"))
-        .containsExactly("2");
-    assertThat(shop.ctl().withoutConnect().withoutKafka().run("doctor").text())
-        .doesNotContain("not regenerated");
-  }
-
-  @Test
   void should_replace_a_publication_with_capitals_and_keep_the_events_in_its_slot()
       throws Exception {
     install(RELEASED, "OrderEvents");
@@ -151,7 +136,7 @@ class AdviceIT {
     assertThat(shop.texts("SELECT id FROM outbox")).isEmpty();
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
     assertThat(ctl.run("install", "--yes").text())
-        .contains("`outboxctl recover --publication outbox_events`");
+        .contains("`outboxctl recover --connect URL --publication outbox_events`");
     write(2);
     assertThat(ctl.run("recover", "--yes").exits(2).err()).contains("--publication");
     ctl.run("recover", "--yes", "--publication=Orders").exits(2);

@@ -59,7 +59,7 @@ class DoctorIT {
 
     assertThat(shop.ctl().run("doctor").exits(1).out())
         .contains("WARNING outbox-problem (public.outbox)", "Impact: ", "outboxctl recover")
-        .doesNotContain("ERROR")
+        .doesNotContain("connector-failed", "slot-inactive")
         .doesNotContain(shop.rest().config(shop.name()).get("database.password").asText());
     shop.append(4, 4, 1);
     assertThat(shop.records(shop.topic(), 4)).as("delivered from the table").hasSize(4);

@@ -52,8 +52,8 @@ final class Faults {
         problem(
             "slot_undecodable",
             sql(
-                CDC,
-                "UPDATE outbox_slots SET undecodable_at = (SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = 'billing')")),
+                "SELECT outbox_cdc_register('billing', 'billing')",
+                "SELECT outbox_cdc_undecodable('billing')")),
         problem("slot_invalidated", Faults::invalidate),
         problem(
             "slot_plugin",
@@ -139,7 +139,7 @@ final class Faults {
             "no-relay",
             "does not exist",
             sql(DROP_SLOT, "DROP PUBLICATION billing")),
-        fault("slot_missing", "outbox-problem", "outboxctl recover", sql(DROP_SLOT)),
+        fault("slot_missing", "outbox-problem", "creates a new slot", sql(DROP_SLOT)),
         fault(
             "publication_incomplete",
             "outbox-problem",

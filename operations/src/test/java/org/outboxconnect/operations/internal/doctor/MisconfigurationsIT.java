@@ -32,7 +32,6 @@ class MisconfigurationsIT {
       Set.of(
           "parked event",
           "quarantined event",
-          "restored database",
           "slot_plugin",
           "slot_temporary",
           "adoption_table_changed",
@@ -76,9 +75,6 @@ class MisconfigurationsIT {
         assertThat(operator.finding(rule).isPresent())
             .as("%s", transcript)
             .isEqualTo(MANUAL.contains(name));
-      }
-      if (name.equals("restored database")) {
-        operator.follow(rule); // only its last command clears the gap
       }
     } finally {
       shop.run(
