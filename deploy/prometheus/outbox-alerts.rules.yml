@@ -188,7 +188,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself. If this lasts, run outboxctl recover.'
+          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself. If this lasts, run outboxctl install.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotLost
         expr: subject:outbox_finding_severity:held{finding="slot_lost"} == 3
@@ -210,7 +210,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself, unless the slot was dropped for good. If this lasts, run outboxctl recover.'
+          description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself, unless the slot was dropped for good. If this lasts, run outboxctl install.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotMissing
         expr: subject:outbox_finding_severity:held{finding="slot_missing"} == 3

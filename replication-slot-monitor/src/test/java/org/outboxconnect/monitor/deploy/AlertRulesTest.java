@@ -56,7 +56,7 @@ class AlertRulesTest {
         .allSatisfy(
             text ->
                 assertThat(text)
-                    .contains("No event is lost", "outboxctl recover")
+                    .contains("No event is lost", "outboxctl install")
                     .doesNotContain("are lost"));
   }
 

@@ -25,9 +25,9 @@ class KeptEventsVerdictsTest {
   private final Scene scene = Scene.healthy();
 
   @ParameterizedTest
-  @CsvSource({"true, WARNING, outboxctl recover", "false, CRITICAL, outboxctl install"})
+  @CsvSource({"true, WARNING, creates a new slot", "false, CRITICAL, upgrading.md"})
   void should_claim_a_loss_only_if_rows_are_not_kept(
-      boolean keepsRows, Severity severity, String command) {
+      boolean keepsRows, Severity severity, String advice) {
     scene.look.relay = status(keepsRows, null, Duration.ZERO);
 
     SlotAssessment lost = scene.next(Look::lose);
@@ -37,7 +37,7 @@ class KeptEventsVerdictsTest {
     assertThat(missing).matches(says(Verdict.SLOT_MISSING, severity));
     for (Judgement judgement : List.of(lost.judgement(), missing.judgement())) {
       assertThat(judgement.cause().startsWith("No event is lost")).isEqualTo(keepsRows);
-      assertThat(judgement.actions()).anyMatch(action -> action.contains(command));
+      assertThat(judgement.actions()).anyMatch(action -> action.contains(advice));
     }
   }
 

@@ -95,7 +95,7 @@ public record OutboxProblem(String code, String text) {
       case "not_owned", "heartbeat_unpublished" -> "run " + outboxctl.of("install");
       case "slot_missing", "slot_invalidated", "slot_undecodable" ->
           "start or resume the connector, which creates a new slot by itself once Kafka accepts its records; if this lasts, run "
-              + outboxctl.of("recover");
+              + outboxctl.of("install");
       case "slot_dropped" ->
           "when the upgrade or move for which the slot was dropped is complete, run "
               + outboxctl.of("recover");

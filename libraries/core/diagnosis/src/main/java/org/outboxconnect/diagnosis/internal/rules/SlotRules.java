@@ -70,7 +70,8 @@ final class SlotRules {
           "Check that the connector runs. It creates a new slot once Kafka accepts its records",
           "GET",
           "/status"),
-      "If this lasts, read why in the worker's log, and run " + commands.recover(outbox),
+      "If this lasts, read why in the worker's log, and create the slot with "
+          + (outbox == null ? commands.outboxctl("install") : commands.outboxctl("install", outbox)),
       last
     };
   }
