@@ -63,48 +63,55 @@ BEGIN
     END IF;
   END IF;
 
+  <<outbox_batch>>
   DECLARE
-    written uuid[] := '{}';
+    counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
+    written bigint := 0;
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
-      BEGIN
-        WITH inserted AS (
-          INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT listed.*, true FROM (
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+      written := set_config(counter, '0', true)::bigint;
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
         ) AS given) AS listed
-          RETURNING outbox.id)
-        SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+        WHERE listed.number = current_setting(counter)::integer + 1
+        ON CONFLICT (id) DO NOTHING
+        RETURNING set_config(outbox_batch.counter, (current_setting(outbox_batch.counter)::integer + 1)::text, true))
+      SELECT count(*) INTO written FROM inserted;
+    ELSE
+      BEGIN
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
+        FROM (
+          SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
+        ) AS given) AS listed;
+        GET DIAGNOSTICS written = ROW_COUNT;
+        IF written <> cardinality(ids) THEN
+          PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, written);
+        END IF;
       EXCEPTION WHEN unique_violation THEN
         NULL;
       END;
-    ELSIF cardinality(ids) = (SELECT count(DISTINCT given) FROM unnest($1) AS given)
-          AND NOT EXISTS (SELECT FROM public.outbox AS outbox WHERE outbox.id = ANY ($1)) THEN
-      -- An open transaction can still have taken an ID.
-      WITH inserted AS (
-        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT listed.*, true FROM (
-        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
-        FROM (
-          SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
-        ) AS given) AS listed
-        ON CONFLICT (id) DO NOTHING RETURNING outbox.id)
-      SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
-    IF cardinality(written) <> cardinality(ids) THEN
+    IF written < cardinality(ids) THEN
       FOR event IN SELECT * FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
-        ) AS given) AS listed WHERE listed.id <> ALL (written) LOOP
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
+        ) AS given) AS listed WHERE listed.number > written LOOP
         PERFORM public.outbox_write(event.aggregate_type, event.aggregate_id, event.event_type, event.payload, event.headers, event.id);
       END LOOP;
     END IF;
@@ -258,48 +265,55 @@ BEGIN
     END IF;
   END IF;
 
+  <<outbox_batch>>
   DECLARE
-    written uuid[] := '{}';
+    counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
+    written bigint := 0;
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
-      BEGIN
-        WITH inserted AS (
-          INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT listed.*, true FROM (
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+      written := set_config(counter, '0', true)::bigint;
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
         ) AS given) AS listed
-          RETURNING outbox.id)
-        SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+        WHERE listed.number = current_setting(counter)::integer + 1
+        ON CONFLICT (id) DO NOTHING
+        RETURNING set_config(outbox_batch.counter, (current_setting(outbox_batch.counter)::integer + 1)::text, true))
+      SELECT count(*) INTO written FROM inserted;
+    ELSE
+      BEGIN
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
+        FROM (
+          SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
+        ) AS given) AS listed;
+        GET DIAGNOSTICS written = ROW_COUNT;
+        IF written <> cardinality(ids) THEN
+          PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, written);
+        END IF;
       EXCEPTION WHEN unique_violation THEN
         NULL;
       END;
-    ELSIF cardinality(ids) = (SELECT count(DISTINCT given) FROM unnest($1) AS given)
-          AND NOT EXISTS (SELECT FROM public.outbox AS outbox WHERE outbox.id = ANY ($1)) THEN
-      -- An open transaction can still have taken an ID.
-      WITH inserted AS (
-        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT listed.*, true FROM (
-        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
-        FROM (
-          SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
-        ) AS given) AS listed
-        ON CONFLICT (id) DO NOTHING RETURNING outbox.id)
-      SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
-    IF cardinality(written) <> cardinality(ids) THEN
+    IF written < cardinality(ids) THEN
       FOR event IN SELECT * FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
-        ) AS given) AS listed WHERE listed.id <> ALL (written) LOOP
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
+        ) AS given) AS listed WHERE listed.number > written LOOP
         PERFORM public.outbox_write(event.aggregate_type, event.aggregate_id, event.event_type, event.payload, event.headers, event.id);
       END LOOP;
     END IF;
@@ -456,13 +470,14 @@ BEGIN
     positions bigint[];
   BEGIN
     WITH inserted AS (
-      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
-        ) AS given
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
+        ) AS given) AS listed
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
     -- A trigger or a rule can skip a row.

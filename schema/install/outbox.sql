@@ -1679,8 +1679,8 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The less obvious values are:
 --
--- - events is a query that yields the events of the array form in array order, by calling unnest for each array. These
---   calls are in the SELECT list, where they step through their arrays together. Calling unnest in FROM would cost more.
+-- - events is a query that yields the events of the array form in array order, each with its number. Its calls of
+--   unnest are in the SELECT list, where they step through their arrays together. Calling unnest in FROM would cost more.
 -- - refuse_trigger is the beginning of a statement that fails because a user's trigger or rule has skipped a row.
 -- - arguments lists the function's own parameters, and as_arrays the arguments with which the row form calls the array form.
 -- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
@@ -1709,10 +1709,11 @@ AS $function$
     'arguments', '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)',
     'events', $sql$
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
         ) AS given$sql$,
     'id_result', 'ids') END
   FROM pg_class WHERE oid = outbox
@@ -1746,7 +1747,7 @@ AS $function$
     positions bigint[];
   BEGIN
     WITH inserted AS (
-      INSERT INTO {{table}} AS outbox ({{columns}}){{events}}
+      INSERT INTO {{table}} AS outbox ({{columns}}) SELECT {{columns}} FROM ({{events}}) AS listed
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
     -- A trigger or a rule can skip a row.
@@ -1828,14 +1829,16 @@ EXECUTE pg_catalog.replace($source$
 -- Under READ COMMITTED, ON CONFLICT finds a taken ID without a subtransaction. At the other isolation levels, ON CONFLICT
 -- would fail if the other row is newer than the snapshot, so the statements catch the unique violation instead.
 --
--- If the array form finds a taken or repeated ID, it writes its events one by one, which keeps their order.
+-- The array form has to keep the order of its events, so it stops at the first taken ID and writes the rest one by one.
+-- ON CONFLICT alone would go on with the next event. The statement therefore counts its inserted rows in a setting, and
+-- takes an event only if all earlier ones were inserted. A trigger that writes events counts in a setting of its own.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT outbox_home.outbox_fill(CASE WHEN (parts -> 'is_row_form')::boolean THEN $template$
   IF current_setting('transaction_isolation') = 'read committed' THEN
-    {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}}) ON CONFLICT ({{key}}) DO NOTHING;
+    {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}}) {{unless_taken}};
     IF FOUND THEN
       RETURN id;
     END IF;
@@ -1857,30 +1860,34 @@ AS $function$
     {{refuse_trigger}}, 1::bigint, 0::bigint);
   END IF;
   RETURN id;$template$ ELSE $template$
+  <<outbox_batch>>
   DECLARE
-    written uuid[] := '{}';
+    counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
+    written bigint := 0;
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+      written := set_config(counter, '0', true)::bigint;
+      WITH inserted AS (
+        {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed
+        WHERE listed.number = current_setting(counter)::integer + 1
+        {{unless_taken}}
+        RETURNING set_config(outbox_batch.counter, (current_setting(outbox_batch.counter)::integer + 1)::text, true))
+      SELECT count(*) INTO written FROM inserted;
+    ELSE
       BEGIN
-        WITH inserted AS (
-          {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
-          RETURNING outbox.id)
-        SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+        {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed;
+        GET DIAGNOSTICS written = ROW_COUNT;
+        IF written <> cardinality(ids) THEN
+          {{refuse_trigger}}, cardinality(ids)::bigint, written);
+        END IF;
       EXCEPTION WHEN unique_violation THEN
         NULL;
       END;
-    ELSIF cardinality(ids) = (SELECT count(DISTINCT given) FROM unnest($1) AS given)
-          AND NOT EXISTS (SELECT FROM {{table}} AS outbox WHERE outbox.id = ANY ($1)) THEN
-      -- An open transaction can still have taken an ID.
-      WITH inserted AS (
-        {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
-        ON CONFLICT ({{key}}) DO NOTHING RETURNING outbox.id)
-      SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
-    IF cardinality(written) <> cardinality(ids) THEN
-      FOR event IN SELECT * FROM ({{events}}) AS listed WHERE listed.id <> ALL (written) LOOP
+    IF written < cardinality(ids) THEN
+      FOR event IN SELECT * FROM ({{events}}) AS listed WHERE listed.number > written LOOP
         PERFORM {{row_form}}(event.aggregate_type, event.aggregate_id, event.event_type, event.payload, event.headers, event.id);
       END LOOP;
     END IF;
@@ -1889,7 +1896,12 @@ AS $function$
     parts || jsonb_build_object(
       'insert', format('INSERT INTO %s AS outbox (%s, transient)', outbox, parts ->> 'columns'),
       'transient', CASE relkind WHEN 'p' THEN 'NULL::boolean' ELSE 'true' END,
-      'key', CASE relkind WHEN 'p' THEN 'id, created_at' ELSE 'id' END,
+      -- The owner can have changed the primary key, and a partitioned table need not have one.
+      'unless_taken', coalesce((
+        SELECT format('ON CONFLICT (%s) DO NOTHING', string_agg(quote_ident(attname), ', ' ORDER BY attnum))
+        FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])
+        WHERE indrelid = outbox AND indisunique AND indimmediate AND indisvalid AND indpred IS NULL AND indexprs IS NULL
+        GROUP BY indexrelid, indisprimary HAVING bool_or(attname = 'id') ORDER BY indisprimary DESC, indexrelid LIMIT 1), ''),
       'row_form', format('%s.%I', relnamespace::regnamespace, relname || CASE relkind WHEN 'p' THEN '_emit' ELSE '_write' END)))
   FROM pg_class WHERE oid = outbox
 $function$;
@@ -9797,6 +9809,7 @@ AS $function$
 DECLARE
   columns text;
   copied integer;
+  existing bigint;
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
@@ -9811,6 +9824,14 @@ BEGIN
      ORDER BY outbox_number$sql$, outbox, columns)
   USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28), nullif((outbox_home.outbox_entry(outbox)).relay <> 'polling', false);
   GET DIAGNOSTICS copied = ROW_COUNT;
+  -- An original can have been deleted, or a trigger or a rule can have skipped its copy.
+  IF copied < cardinality(ids) THEN
+    EXECUTE format('SELECT count(*) FROM unnest($1, $2) AS given (id, created_at) JOIN %s USING (id, created_at)', outbox)
+    INTO existing USING ids, times;
+    IF copied < existing THEN
+      PERFORM outbox_home.outbox_refuse_trigger(outbox::text, existing, copied::bigint);
+    END IF;
+  END IF;
   RETURN copied;
 END
 $function$;
@@ -9849,7 +9870,11 @@ BEGIN
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
   INTO ids, times USING outbox;
   PERFORM outbox_home.outbox_replay_as_copies(outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
-  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING ids;
+  -- In a partitioned outbox, another pending row can have the same ID.
+  EXECUTE format(
+    'UPDATE %s SET published_at = clock_timestamp()
+     WHERE id = ANY ($1) AND published_at IS NULL AND ((id, created_at) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox)
+  USING ids, times;
   RETURN NULL;
 END
 $function$;

@@ -75,6 +75,7 @@ AS $function$
 DECLARE
   columns text;
   copied integer;
+  existing bigint;
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
@@ -89,6 +90,14 @@ BEGIN
      ORDER BY outbox_number$sql$, outbox, columns)
   USING ids, times, added, left(outbox_home.outbox_uuidv7()::text, 28), nullif((outbox_home.outbox_entry(outbox)).relay <> 'polling', false);
   GET DIAGNOSTICS copied = ROW_COUNT;
+  -- An original can have been deleted, or a trigger or a rule can have skipped its copy.
+  IF copied < cardinality(ids) THEN
+    EXECUTE format('SELECT count(*) FROM unnest($1, $2) AS given (id, created_at) JOIN %s USING (id, created_at)', outbox)
+    INTO existing USING ids, times;
+    IF copied < existing THEN
+      PERFORM outbox_home.outbox_refuse_trigger(outbox::text, existing, copied::bigint);
+    END IF;
+  END IF;
   RETURN copied;
 END
 $function$;

@@ -4,8 +4,8 @@
 --
 -- The less obvious values are:
 --
--- - events is a query that yields the events of the array form in array order, by calling unnest for each array. These
---   calls are in the SELECT list, where they step through their arrays together. Calling unnest in FROM would cost more.
+-- - events is a query that yields the events of the array form in array order, each with its number. Its calls of
+--   unnest are in the SELECT list, where they step through their arrays together. Calling unnest in FROM would cost more.
 -- - refuse_trigger is the beginning of a statement that fails because a user's trigger or rule has skipped a row.
 -- - arguments lists the function's own parameters, and as_arrays the arguments with which the row form calls the array form.
 -- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
@@ -34,10 +34,11 @@ AS $function$
     'arguments', '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)',
     'events', $sql$
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers, given.number
         FROM (
           SELECT unnest($1) AS id, unnest($2) AS aggregate_type, unnest($3) AS aggregate_id,
-                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers
+                 unnest($4) AS event_type, unnest($5) AS payload, unnest($6) AS headers,
+                 generate_series(1, cardinality($1)) AS number
         ) AS given$sql$,
     'id_result', 'ids') END
   FROM pg_class WHERE oid = outbox

@@ -22,7 +22,7 @@ AS $function$
     positions bigint[];
   BEGIN
     WITH inserted AS (
-      INSERT INTO {{table}} AS outbox ({{columns}}){{events}}
+      INSERT INTO {{table}} AS outbox ({{columns}}) SELECT {{columns}} FROM ({{events}}) AS listed
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
     -- A trigger or a rule can skip a row.

@@ -7,14 +7,16 @@
 -- Under READ COMMITTED, ON CONFLICT finds a taken ID without a subtransaction. At the other isolation levels, ON CONFLICT
 -- would fail if the other row is newer than the snapshot, so the statements catch the unique violation instead.
 --
--- If the array form finds a taken or repeated ID, it writes its events one by one, which keeps their order.
+-- The array form has to keep the order of its events, so it stops at the first taken ID and writes the rest one by one.
+-- ON CONFLICT alone would go on with the next event. The statement therefore counts its inserted rows in a setting, and
+-- takes an event only if all earlier ones were inserted. A trigger that writes events counts in a setting of its own.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT outbox_home.outbox_fill(CASE WHEN (parts -> 'is_row_form')::boolean THEN $template$
   IF current_setting('transaction_isolation') = 'read committed' THEN
-    {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}}) ON CONFLICT ({{key}}) DO NOTHING;
+    {{insert}} VALUES ($6, $1, $2, $3, $4, $5, {{transient}}) {{unless_taken}};
     IF FOUND THEN
       RETURN id;
     END IF;
@@ -36,30 +38,34 @@ AS $function$
     {{refuse_trigger}}, 1::bigint, 0::bigint);
   END IF;
   RETURN id;$template$ ELSE $template$
+  <<outbox_batch>>
   DECLARE
-    written uuid[] := '{}';
+    counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
+    written bigint := 0;
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+      written := set_config(counter, '0', true)::bigint;
+      WITH inserted AS (
+        {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed
+        WHERE listed.number = current_setting(counter)::integer + 1
+        {{unless_taken}}
+        RETURNING set_config(outbox_batch.counter, (current_setting(outbox_batch.counter)::integer + 1)::text, true))
+      SELECT count(*) INTO written FROM inserted;
+    ELSE
       BEGIN
-        WITH inserted AS (
-          {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
-          RETURNING outbox.id)
-        SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
+        {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed;
+        GET DIAGNOSTICS written = ROW_COUNT;
+        IF written <> cardinality(ids) THEN
+          {{refuse_trigger}}, cardinality(ids)::bigint, written);
+        END IF;
       EXCEPTION WHEN unique_violation THEN
         NULL;
       END;
-    ELSIF cardinality(ids) = (SELECT count(DISTINCT given) FROM unnest($1) AS given)
-          AND NOT EXISTS (SELECT FROM {{table}} AS outbox WHERE outbox.id = ANY ($1)) THEN
-      -- An open transaction can still have taken an ID.
-      WITH inserted AS (
-        {{insert}} SELECT listed.*, {{transient}} FROM ({{events}}) AS listed
-        ON CONFLICT ({{key}}) DO NOTHING RETURNING outbox.id)
-      SELECT coalesce(array_agg(inserted.id), '{}') INTO written FROM inserted;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
-    IF cardinality(written) <> cardinality(ids) THEN
-      FOR event IN SELECT * FROM ({{events}}) AS listed WHERE listed.id <> ALL (written) LOOP
+    IF written < cardinality(ids) THEN
+      FOR event IN SELECT * FROM ({{events}}) AS listed WHERE listed.number > written LOOP
         PERFORM {{row_form}}(event.aggregate_type, event.aggregate_id, event.event_type, event.payload, event.headers, event.id);
       END LOOP;
     END IF;
@@ -68,7 +74,12 @@ AS $function$
     parts || jsonb_build_object(
       'insert', format('INSERT INTO %s AS outbox (%s, transient)', outbox, parts ->> 'columns'),
       'transient', CASE relkind WHEN 'p' THEN 'NULL::boolean' ELSE 'true' END,
-      'key', CASE relkind WHEN 'p' THEN 'id, created_at' ELSE 'id' END,
+      -- The owner can have changed the primary key, and a partitioned table need not have one.
+      'unless_taken', coalesce((
+        SELECT format('ON CONFLICT (%s) DO NOTHING', string_agg(quote_ident(attname), ', ' ORDER BY attnum))
+        FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])
+        WHERE indrelid = outbox AND indisunique AND indimmediate AND indisvalid AND indpred IS NULL AND indexprs IS NULL
+        GROUP BY indexrelid, indisprimary HAVING bool_or(attname = 'id') ORDER BY indisprimary DESC, indexrelid LIMIT 1), ''),
       'row_form', format('%s.%I', relnamespace::regnamespace, relname || CASE relkind WHEN 'p' THEN '_emit' ELSE '_write' END)))
   FROM pg_class WHERE oid = outbox
 $function$;
