@@ -53,7 +53,7 @@ class AdminFilesIT {
     SchemaScripts.ADMIN.apply(database.admin());
     try (Connection relay = database.connect();
         Connection installer = database.connect()) {
-      Sql.run(relay, "BEGIN", "SELECT outbox_cdc_register('outbox', 'outbox', true, true)");
+      Sql.run(relay, "BEGIN", "SELECT outbox_cdc_register('outbox', 'outbox', true)");
       var roles =
           Background.run(
               () -> {
@@ -100,7 +100,11 @@ class AdminFilesIT {
   }
 
   @Test
-  void should_say_what_to_run_first_when_the_publication_is_missing() {
+  void should_say_what_to_run_first_when_the_publication_is_missing() throws Exception {
+    assertThatThrownBy(() -> database.run(SchemaScripts.ADMIN.scripts().get(2).text()))
+        .hasMessageContaining("1_roles.sql first");
+    SchemaScripts.ROLES.apply(database.admin());
+
     assertThatThrownBy(() -> database.run(SchemaScripts.ADMIN.scripts().get(2).text()))
         .hasMessageContaining(
             "Publication \"outbox\" does not exist in database %s.", database.name())
@@ -117,18 +121,18 @@ class AdminFilesIT {
   }
 
   @Test
-  void should_leave_the_publication_alone_when_it_was_adapted() throws Exception {
+  void should_keep_the_columns_of_an_adapted_publication_and_add_those_for_settling() throws Exception {
     database.run(
         "CREATE PUBLICATION outbox FOR TABLE outbox%s WITH (publish = 'insert')"
             .formatted(
                 major >= 15
-                    ? " (id, aggregate_type, aggregate_id, event_type, payload, headers, position)"
+                    ? " (id, aggregate_type, aggregate_id, event_type, payload, headers, created_at)"
                     : ""));
 
     SchemaScripts.ADMIN.apply(database.admin());
 
     Event.write(database.admin(), anEvent());
-    assertThat(DecodedInserts.next(database.admin()).get(0)).hasSize(major >= 15 ? 7 : 9);
+    assertThat(DecodedInserts.next(database.admin()).get(0)).containsKeys("created_at", "position", "transient").hasSize(major >= 15 ? 9 : 10);
   }
 
   @Test
@@ -194,7 +198,7 @@ class AdminFilesIT {
       }
 
       assertThat(DecodedInserts.next(other.admin())).hasSize(1);
-      assertThat(other.texts("SELECT * FROM shop.outbox")).isEmpty();
+      
       other.run("DROP OWNED BY migrator CASCADE");
     }
   }

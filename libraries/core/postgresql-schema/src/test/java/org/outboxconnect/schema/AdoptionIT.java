@@ -230,13 +230,11 @@ class AdoptionIT {
     SchemaScripts.ADMIN.apply(database.admin());
 
     assertThat(database.texts(check)).isEmpty();
-    assertThat(database.texts("SELECT slot_name, fallback_rows, problem FROM outbox_status"))
-        .containsExactly("debezium|0|null");
-    assertThat(
-            database.texts(
-                """
-                SELECT column_texts ->> 'payload', column_texts ->> 'headers'
-                FROM outbox_read_slot('debezium', 'dbz_publication', NULL, current_user, ARRAY['outbox'::regclass::oid])"""))
+    assertThat(database.texts("SELECT slot_name, problem FROM outbox_status"))
+        .containsExactly("debezium|null");
+    assertThat(DecodedInserts.next(database.admin(), "debezium", "dbz_publication"))
+        .filteredOn(row -> row.containsKey("headers"))
+        .extracting(row -> row.get("payload") + "|" + row.get("headers"))
         .containsExactly("2|{\"tracestate\": \"a=b\", \"traceparent\": \"00-ab\"}", "3|{}");
   }
 

@@ -6,11 +6,8 @@ import java.sql.SQLException;
 enum Backlog {
   IN_SLOT,
   POLLED,
-  COPIES,
-  RESTORED,
-  FALLBACK,
-  MISSED,
-  SPILLED,
+  WITHOUT_SLOT,
+  BEFORE_SLOT,
   PARKED,
   QUEUED,
   TOPIC_DENIED;
@@ -19,11 +16,11 @@ enum Backlog {
 
   private static final String HOLD =
       """
-      UPDATE %2$s SET last_place = last_place + %1$d;
+      UPDATE outbox_held_slots SET last_place = last_place + %1$d;
       INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, attempts,
         column_names, column_types, column_texts, bytes)
-      SELECT 'outbox', last_place - %1$d + n, 'outbox', outbox_uuidv7(), '0/1', clock_timestamp(), n, 't', lower('%3$s'), 0, '{}', '{}', '{}', 1
-      FROM %2$s, generate_series(1, %1$d) AS n
+      SELECT 'outbox', last_place - %1$d + n, 'outbox', outbox_uuidv7(), '0/1', clock_timestamp(), n, 't', lower('%2$s'), 0, '{}', '{}', '{}', 1
+      FROM outbox_held_slots, generate_series(1, %1$d) AS n
       """;
 
   /** The statement that writes events with the payloads from 1 up. */
@@ -44,35 +41,23 @@ enum Backlog {
         database.dropSlot();
         database.run(write("outbox_write", events), "UPDATE outbox_registry SET relay = 'polling'");
       }
-      case COPIES -> database.run(write("outbox_write", events));
-      case RESTORED, MISSED -> {
-        database.run(write(this == MISSED ? "outbox_append" : "outbox_write", events));
-        database.dropSlot();
-        SchemaScripts.ADMIN.apply(database.admin());
-      }
-      case FALLBACK -> {
+      case WITHOUT_SLOT -> {
         database.dropSlot();
         database.run(write("outbox_write", events));
+      }
+      case BEFORE_SLOT -> {
+        WITHOUT_SLOT.create(database, events);
         SchemaScripts.ADMIN.apply(database.admin());
       }
-      case SPILLED -> database.run(HOLD.formatted(events, "outbox_spills", this));
-      case PARKED, QUEUED, TOPIC_DENIED ->
-          database.run(HOLD.formatted(events, "outbox_held_slots", this));
+      case PARKED, QUEUED, TOPIC_DENIED -> database.run(HOLD.formatted(events, this));
     }
   }
 
   void drain(TestDatabase database) throws SQLException {
     switch (this) {
-      case IN_SLOT, POLLED, MISSED -> database.run("UPDATE outbox SET published_at = now()");
-      case COPIES -> {
-        for (int round = 0; round < 3; round++) {
-          database.run("SELECT pg_log_standby_snapshot()", CdcRelay.BEAT);
-          CdcRelay.catchUp(database.admin());
-        }
-        database.run("SELECT outbox_cdc_settle_copies('outbox', 1000000)");
-      }
-      case RESTORED, FALLBACK -> database.run("DELETE FROM outbox", "DELETE FROM outbox_fallback");
-      case SPILLED, PARKED, QUEUED, TOPIC_DENIED -> database.run("DELETE FROM outbox_held");
+      case IN_SLOT, POLLED -> database.run("UPDATE outbox SET published_at = now()");
+      case WITHOUT_SLOT, BEFORE_SLOT -> database.run("DELETE FROM outbox");
+      case PARKED, QUEUED, TOPIC_DENIED -> database.run("DELETE FROM outbox_held");
     }
   }
 }

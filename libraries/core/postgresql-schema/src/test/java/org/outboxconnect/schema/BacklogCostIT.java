@@ -33,27 +33,22 @@ class BacklogCostIT {
   private static final List<String> OF_OBSERVERS =
       List.of(
           "TABLE outbox_status",
-          "SELECT outbox_copies_since('outbox')",
+          
           "SELECT outbox_is_replaying('outbox')");
 
   private static final List<String> OF_CDC =
       List.of(
           "SELECT outbox_cdc_check('outbox', 'outbox')",
           "SELECT outbox_cdc_register('outbox', 'outbox', true)",
-          "SELECT outbox_cdc_watch('outbox')",
-          "SELECT outbox_cdc_spill_reader('outbox', " + Backlog.SESSION + ", NULL, 0)",
           CdcRelay.BEAT,
-          "SELECT outbox_cdc_settle_copies('outbox', 2000)",
-          "SELECT outbox_cdc_confirm_reads('outbox', '0/1', '{}', '{}')",
-          "SELECT outbox_cdc_fallback('outbox', 'outbox', 1)",
-          "SELECT outbox_cdc_delivered('outbox', array_agg(flag_lsn), array_agg(row_position), array_agg(row_id)) FROM outbox_cdc_fallback('outbox', 'outbox', 50)",
+          "SELECT outbox_cdc_baselines('outbox', 'outbox', true)",
+"SELECT outbox_cdc_tidy('outbox', 2000)",
+"SELECT outbox_cdc_writers('outbox', 'outbox')",
+"SELECT outbox_cdc_confirm('outbox', NULL)",
           "SELECT outbox_cdc_held_changes('outbox', 0)",
           "SELECT outbox_cdc_held_among('outbox', '{1, -1}')",
           "SELECT outbox_cdc_held_page('outbox', last_place - 6000, 100, 1000000) FROM outbox_held_slots",
-          "SELECT outbox_cdc_spilled_page('outbox', relay_session, last_place - 6000, 100, 1000000) FROM outbox_spills",
           "SELECT outbox_spill_obstacle('outbox')",
-          "SELECT outbox_cdc_spill_state('outbox', true)",
-          "SELECT outbox_cdc_secured('outbox', NULL, NULL, false)",
           ADMIN_STATUS);
 
   private static final String COUNTERS =
@@ -116,22 +111,21 @@ class BacklogCostIT {
     Map<String, Cost> costs = new LinkedHashMap<>();
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(18);
         Connection backup = database.connect()) {
-      CdcRelay.copyEverything(database.admin());
+      CdcRelay.register(database.admin());
       database.run(
-          "SELECT outbox_cdc_held_begin('outbox', %1$s), outbox_cdc_spill_reader('outbox', %1$s, NULL, 0)"
+          "SELECT outbox_cdc_held_begin('outbox', %1$s)"
               .formatted(Backlog.SESSION),
           "VACUUM ANALYZE");
-      for (String table : List.of("outbox", "outbox_fallback", "outbox_copies", "outbox_held")) {
+      for (String table : List.of("outbox",  "outbox_held")) {
         database.run("ALTER TABLE " + table + " SET (autovacuum_enabled = off)");
       }
       Sql.run(backup, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
 
       backlog.create(database, events);
       measure(database, backlog, "with the statistics of empty tables", costs);
-      database.run("ANALYZE outbox, outbox_fallback, outbox_copies, outbox_held");
+      database.run("ANALYZE outbox, outbox_held");
       measure(database, backlog, "with current statistics", costs);
       backlog.drain(database);
-      assertThat(database.texts("SELECT 1 FROM outbox_copies LIMIT 1")).isEmpty();
       measure(database, backlog, "drained under a snapshot", costs);
     }
     return costs;

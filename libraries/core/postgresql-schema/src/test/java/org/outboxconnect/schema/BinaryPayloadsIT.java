@@ -18,7 +18,7 @@ class BinaryPayloadsIT {
 
   private static final String BYTES = "SELECT outbox_%s_bytes('order', '1', 'Placed', %s)";
   private static final String ONE_BYTE = BYTES.formatted("append", "'\\x00'");
-  private static final String CDC = "SELECT outbox_cdc_register('%1$s', '%1$s', true, %2$s)";
+  private static final String CDC = "SELECT outbox_cdc_register('%1$s', '%1$s', %2$s)";
   private static final String STORED = "SELECT payload, headers FROM outbox ORDER BY position";
 
   private TestDatabase database;

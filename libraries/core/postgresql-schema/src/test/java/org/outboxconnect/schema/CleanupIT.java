@@ -153,10 +153,10 @@ class CleanupIT {
     }
   }
 
-  /** A transient row is born with published_at, and the index must not know it. */
+  /** A transient row is deleted without ever being published. */
   @Test
   void should_cost_a_transient_write_nothing() throws Exception {
-    database.run("CREATE INDEX control ON outbox (published_at) WHERE published_at IS NOT NULL");
+    database.run("CREATE INDEX control ON outbox (published_at)");
     for (int call = 0; call < 3; call++) {
       Event[] events = new Event[500];
       Arrays.fill(events, anEvent());
@@ -184,7 +184,7 @@ class CleanupIT {
         writer.commit();
       }
     }
-    assertThat(database.texts(LEFT)).hasSize(8);
+    assertThat(database.texts(LEFT)).hasSize(16);
   }
 
   private static Connection serializable() throws SQLException {

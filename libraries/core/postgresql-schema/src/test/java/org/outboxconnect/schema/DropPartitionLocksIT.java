@@ -183,7 +183,6 @@ class DropPartitionLocksIT extends DatabasePerTest {
     outbox.insert("2025-01-02", false);
     outbox.drop("{}");
     outbox.makeDay("2025-01-04");
-    outbox.run("SELECT outbox_note_partition_ends('daily')");
 
     List<String> statements =
         database.texts(

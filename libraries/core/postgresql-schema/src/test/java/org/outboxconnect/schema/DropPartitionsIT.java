@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A partition goes when all its rows are published and confirmed, and not before. */
+/** A partition goes when all its rows are published, and not before. */
 @Tag("extended")
 @OldestInSoak
 class DropPartitionsIT extends DatabasePerTest {
@@ -43,7 +42,6 @@ class DropPartitionsIT extends DatabasePerTest {
     outbox.markAllPublished();
     assertThat(outbox.drop("{}")).containsExactly(DROPPED);
     assertThat(outbox.partitions()).isEmpty();
-    assertThat(database.texts("SELECT count(*) FROM outbox_partition_ends")).containsExactly("0");
   }
 
   @Test
@@ -68,104 +66,14 @@ class DropPartitionsIT extends DatabasePerTest {
   }
 
   @Test
-  void should_drop_nothing_while_a_slot_is_stalled_and_go_on_when_it_has_confirmed()
-      throws Exception {
-    createSlot("outbox");
-    outbox.insert("2025-01-01", true);
-
-    for (int run = 1; run <= 2; run++) {
-      assertThat(outbox.drop("{outbox}"))
-          .singleElement()
-          .asString()
-          .matches(KEPT + "slot outbox has confirmed [0-9A-F]+/[0-9A-F]+, but must reach .*");
-      assertThat(outbox.partitions()).hasSize(1);
-    }
-
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-    assertThat(outbox.drop("{outbox}")).containsExactly(DROPPED);
-  }
-
-  @Test
-  void should_wait_for_every_slot_that_is_named() throws Exception {
-    createSlot("outbox");
-    createSlot("outbox_audit");
-    outbox.drop("{outbox}");
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-
-    assertThat(outbox.drop("{outbox,outbox_audit}"))
-        .singleElement()
-        .asString()
-        .startsWith(KEPT + "slot outbox_audit has confirmed");
-
-    database.run("SELECT pg_replication_slot_advance('outbox_audit', pg_current_wal_lsn())");
-    assertThat(outbox.drop("{outbox,outbox_audit}")).containsExactly(DROPPED);
-  }
-
-  @Test
-  void should_drop_nothing_when_a_slot_can_not_speak_for_this_database() throws Exception {
-    createSlot("outbox");
-    outbox.drop("{outbox}");
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-    database.run("SELECT pg_create_physical_replication_slot('partitions_physical', true)");
-    try (TestDatabase other = TestDatabase.empty(database.server().major())) {
-      other.run("SELECT pg_create_logical_replication_slot('partitions_elsewhere', 'pgoutput')");
-
-      assertThat(outbox.drop("{outbox,No slot,partitions_physical,partitions_elsewhere}"))
-          .containsExactly(
-              KEPT
-                  + "slot \"No slot\" does not exist"
-                  + "; slot partitions_physical is not a logical slot of this database, or is not ready"
-                  + "; slot partitions_elsewhere is not a logical slot of this database, or is not ready.");
-    } finally {
-      database.run("SELECT pg_drop_replication_slot('partitions_physical')");
-    }
-    assertThat(outbox.drop("{outbox}")).containsExactly(DROPPED);
-  }
-
-  /** Why the confirmation of a slot alone is not enough. */
-  @Test
-  void should_keep_what_a_slot_never_saw_when_it_was_made_again() throws Exception {
-    createSlot("outbox");
+  void should_ignore_the_slots_that_a_scheduled_job_still_names() throws Exception {
     outbox.insert("2025-01-01", false);
-    assertThat(outbox.drop("{outbox}")).hasSize(1);
-    database.run("SELECT pg_drop_replication_slot('outbox')");
-    createSlot("outbox");
+    assertThat(database.texts("SELECT partition, kept_because FROM outbox_expired_partitions('daily', '0', '{missing}')"))
+        .containsExactly("daily_p20250101|" + UNPUBLISHED + "1");
 
-    assertThat(outbox.drop("{outbox}")).containsExactly(KEPT + UNPUBLISHED + "1.");
-  }
+    outbox.markAllPublished();
 
-  @Test
-  void should_give_all_reasons_at_once() throws Exception {
-    outbox.insert("2025-01-01", false);
-
-    assertThat(outbox.drop("{outbox}"))
-        .containsExactly(KEPT + UNPUBLISHED + "1; slot outbox does not exist.");
-    assertThat(
-            database.texts(
-                "SELECT partition, kept_because FROM outbox_expired_partitions('daily', '0', '{outbox}')"))
-        .containsExactly("daily_p20250101|" + UNPUBLISHED + "1; slot outbox does not exist");
-  }
-
-  /** After a restore or a failover the old position means nothing. */
-  @ParameterizedTest
-  @ValueSource(
-      strings = {"cluster = '1/00000001'", "cluster = cluster || '7'", "ends = '2025-01-01'"})
-  void should_note_the_end_anew_when_the_old_note_is_not_of_this_timeline(String change)
-      throws Exception {
-    createSlot("outbox");
-    outbox.drop("{outbox}");
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-    assertThat(expired("{outbox}")).containsExactly("null");
-    database.run("UPDATE outbox_partition_ends SET " + change);
-
-    assertThat(expired("{outbox}")).containsExactly("its end LSN is not recorded yet");
-    assertThat(outbox.drop("{outbox}"))
-        .singleElement()
-        .asString()
-        .startsWith(KEPT + "slot outbox has confirmed");
-
-    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-    assertThat(outbox.drop("{outbox}")).containsExactly(DROPPED);
+    assertThat(outbox.drop("{missing}")).containsExactly(DROPPED);
   }
 
   @Test
@@ -189,7 +97,7 @@ class DropPartitionsIT extends DatabasePerTest {
       outbox.makeDay("2025-01-01");
       assertThatThrownBy(
               () ->
-                  Sql.run(other, "SELECT outbox_drop_partition('daily', 'daily_p20250101', '{}')"))
+                  Sql.run(other, "SELECT outbox_drop_partition('daily', 'daily_p20250101')"))
           .hasMessageContaining("expected READ COMMITTED");
     }
   }
@@ -197,8 +105,6 @@ class DropPartitionsIT extends DatabasePerTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "'daily', '0', NULL",
-        "'daily', '0', '{outbox,NULL}'",
         "'daily', NULL, '{}'",
         "'daily', '-1 day', '{}'",
         "'daily', '0', '{}', 0",
@@ -222,17 +128,5 @@ class DropPartitionsIT extends DatabasePerTest {
     }
 
     assertThat(outbox.partitions()).hasSize(1);
-  }
-
-  /** A slot that is at the end of the WAL would let the next call drop the partition at once. */
-  private static void createSlot(String slot) throws SQLException {
-    database.run(
-        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot),
-        "SELECT pg_logical_emit_message(true, 'test', '')");
-  }
-
-  private static List<String> expired(String slots) throws SQLException {
-    return database.texts(
-        "SELECT kept_because FROM outbox_expired_partitions('daily', '0', '%s')".formatted(slots));
   }
 }

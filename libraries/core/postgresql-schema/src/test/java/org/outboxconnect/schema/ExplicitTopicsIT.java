@@ -19,7 +19,7 @@ class ExplicitTopicsIT {
   private static final String POLLING =
       "SELECT outbox_polling_register('outbox', true) FROM set_config('outbox.explicit_topics', '%s', true)";
   private static final String CDC =
-      "SELECT outbox_cdc_register('outbox', 'outbox', true, true) FROM set_config('outbox.explicit_topics', '%s', true)";
+      "SELECT outbox_cdc_register('outbox', 'outbox', true) FROM set_config('outbox.explicit_topics', '%s', true)";
 
   private TestDatabase database;
 

@@ -133,12 +133,14 @@ class ForeignNamesIT {
   }
 
   @Test
-  void should_recover_beside_a_function_with_our_name_in_another_schema() throws Exception {
+  void should_create_the_slot_beside_a_function_with_our_name_in_another_schema() throws Exception {
     try (TestDatabase database = TestDatabase.withOutbox(18)) {
       database.run(
-          "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_recovery_slots(int) RETURNS int RETURN 1");
+          "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_start_baselines(outbox regclass) RETURNS int RETURN 1 / 0");
 
-      assertThat(database.texts("SELECT outbox_recovery_slots('outbox')")).hasSize(1);
+      SchemaScripts.ADMIN.apply(database.admin());
+
+      assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).containsExactly("outbox");
     }
   }
 

@@ -9,6 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The events that OutboxCdcSource holds; the test makes the relay's calls with the relay's role.
@@ -29,24 +31,25 @@ class HeldEventsIT {
     database.close();
   }
 
-  @Test
-  void should_not_mark_delete_or_miss_a_held_row_until_it_is_delivered() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox_append", "outbox_write"})
+  void should_neither_settle_nor_offer_a_held_row_until_it_is_delivered(String function) throws Exception {
     start(TestDatabase.withOutboxAndSlot(18));
-    database.run("SELECT outbox_mark_published()", append(1), append(2));
+    database.run(append(1).replace("outbox_append", function), append(2));
     hold("outbox", 1, "parked");
 
-    mark("SELECT outbox_mark_published()");
+    assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2");
+    database.dropSlot();
 
+    assertThat(CdcRelay.deliverFromTable(database.admin())).isEmpty();
     assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("1");
-    assertThat(database.texts("SELECT payload, published_at FROM outbox"))
-        .containsExactly("1|null");
-    database.run("UPDATE outbox_marks SET baseline = 2"); // as after a repair of the slot
-    assertThat(database.texts("SELECT outbox_missed_rows('outbox')")).containsExactly("0");
+    assertThat(database.texts("SELECT payload, published_at FROM outbox")).containsExactly("1|null");
 
     outcome(1, "delivered");
 
     assertThat(database.texts(HELD)).isEmpty();
-    assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("1");
+    assertThat(database.texts("SELECT published_at IS NOT NULL FROM outbox"))
+        .isEqualTo(function.equals("outbox_append") ? List.of("t") : List.of());
   }
 
   @Test
@@ -57,16 +60,13 @@ class HeldEventsIT {
     created.run("SET outbox.table_name = daily");
     SchemaScripts.ADMIN.apply(created.admin());
     start(created);
-    String mark = "SELECT outbox_mark_published(outbox => 'daily')";
     for (int number = 1; number <= 2; number++) {
-      database.run(
-          mark,
-          DailyOutbox.insertAt("2025-01-01", false)
+      database.run(DailyOutbox.insertAt("2025-01-01", false)
               .replace("outbox_uuidv7()", "'" + id(number) + "'"));
     }
     hold("daily", 1, "parked");
 
-    mark(mark);
+    CdcRelay.settle(relay, "outbox", "public.daily", DecodedInserts.next(database.admin()));
     daily.drop("{}");
 
     assertThat(database.texts("SELECT published_at IS NULL FROM daily ORDER BY id"))
@@ -98,27 +98,7 @@ class HeldEventsIT {
   }
 
   @Test
-  void should_work_after_an_upgrade_before_the_roles_are_granted_again() throws Exception {
-    TestDatabase old = TestDatabase.empty(18);
-    List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();
-    for (SchemaScripts.Script script : scripts.subList(0, 18)) {
-      old.run(script.text());
-    }
-    SchemaScripts.ADMIN.apply(old.admin());
-    old.run(scripts.get(18).text());
-    start(old);
-    database.run("SELECT outbox_mark_published()");
-
-    requireReleaseAndDiscard();
-
-    assertThat(Sql.texts(relay, "SELECT state FROM outbox_cdc_held_page('outbox', 0, 10, 1000)"))
-        .containsExactly("queued", "queued");
-    outcome(1, "delivered");
-    assertThat(database.texts(HELD)).containsExactly("3|queued");
-  }
-
-  @Test
-  void should_let_an_earlier_relay_park_a_discarded_event_again() throws Exception {
+  void should_not_park_a_discarded_event_again() throws Exception {
     start(TestDatabase.withOutboxAndSlot(18));
     hold("outbox", 1, "parked");
     database.run("SELECT outbox_discard('{%s}')".formatted(id(1)));
@@ -126,7 +106,7 @@ class HeldEventsIT {
 
     hold("outbox", 1, "parked");
 
-    assertThat(database.texts(HELD)).singleElement().asString().endsWith("|parked");
+    assertThat(database.texts(HELD)).isEmpty();
   }
 
   private void requireReleaseAndDiscard() throws SQLException {
@@ -142,7 +122,6 @@ class HeldEventsIT {
               Sql.texts(
                   housekeeper, "SELECT outbox_discard('{%s}'), outbox_release()".formatted(id(2))))
           .containsExactly("1|1");
-      Sql.run(housekeeper, "SELECT outbox_mark_published()");
       assertThatThrownBy(() -> Sql.run(housekeeper, "SELECT column_texts FROM outbox_held"))
           .hasMessageContaining("permission denied");
     }
@@ -178,11 +157,10 @@ class HeldEventsIT {
   void should_refuse_to_change_the_shards_while_an_event_is_held() throws Exception {
     start(TestDatabase.withOutboxAndSlot(18));
     hold("outbox", 1, "parked");
-    Shards.make(database, 2);
-    CdcRelay.catchUp(database.admin());
+    
+    assertThatThrownBy(() -> database.run(Shards.create(2))).hasMessageContaining("held");
 
-    assertThatThrownBy(() -> database.run("SELECT outbox_change_shards(1, 2)"))
-        .hasMessageContaining("held events");
+    database.run("SELECT outbox_discard('{%s}')".formatted(id(1)), Shards.create(2));
   }
 
   private void start(TestDatabase created) throws SQLException {
@@ -198,10 +176,10 @@ class HeldEventsIT {
         relay,
         """
         SELECT outbox_cdc_hold('outbox', '%s', jsonb_build_array(jsonb_build_object(
-          'id', '%s', 'table_name', 'public.%s', 'lsn', '0/%d', 'hash', %d, 'topic', 'Order.events', 'state', '%s',
+          'id', '%s', 'table_name', 'public.%s', 'lsn', '0/%d', 'hash', %d, 'topic', 'Order.events', 'position', %d, 'state', '%s',
           'micros', (extract(epoch FROM now() - interval '2 hours') * 1e6)::bigint,
           'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['{}'])))"""
-            .formatted(SESSION, id(number), table, number, number, state));
+            .formatted(SESSION, id(number), table, number, number, number, state));
   }
 
   private void outcome(int place, String outcome) throws SQLException {
@@ -209,17 +187,6 @@ class HeldEventsIT {
         relay,
         "SELECT outbox_cdc_held_outcomes('outbox', '{%d}', '{%s}', '{Order.events}', '{NULL}')"
             .formatted(place, outcome));
-  }
-
-  /**
-   * Notes the rows, confirms them and marks them; twice, because an earlier note can be pending.
-   */
-  private void mark(String call) throws SQLException {
-    for (int round = 0; round < 2; round++) {
-      database.run(call, "SELECT pg_logical_emit_message(true, 'test', '', true)");
-      CdcRelay.catchUp(database.admin());
-      database.run(call);
-    }
   }
 
   private String status() throws SQLException {

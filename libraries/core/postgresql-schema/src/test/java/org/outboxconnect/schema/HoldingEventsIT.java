@@ -66,7 +66,7 @@ class HoldingEventsIT {
   }
 
   @Test
-  void should_recognize_a_fallback_row_only_within_its_aggregate() throws SQLException {
+  void should_recognize_a_row_from_the_table_only_within_its_aggregate() throws SQLException {
     hold(1, 1, "7", "'0/1'");
 
     hold(1, 1, "7", "NULL");
@@ -74,30 +74,6 @@ class HoldingEventsIT {
 
     assertThat(database.texts("SELECT aggregate_hash FROM outbox_held ORDER BY place"))
         .containsExactly("7", "8");
-  }
-
-  @Test
-  void should_keep_a_repeated_event_before_a_fallback_row_that_followed_it() throws SQLException {
-    hold(1, 1, "7", "'0/1'");
-    hold(2, 2, "7", "NULL");
-    hold(3, 3, "7", "'0/3'");
-    beginSession();
-
-    hold(1, 1, "7", "'0/1'");
-    hold(3, 3, "7", "'0/3'");
-
-    assertThat(database.texts("SELECT column_texts[1] FROM outbox_held ORDER BY place"))
-        .containsExactly("1", "2", "3");
-  }
-
-  @Test
-  void should_not_resend_a_retained_row_whose_event_is_held() throws SQLException {
-    database.run(
-        "SELECT outbox_append('Order', '42', 'Placed', '{}', id => md5(n::text)::uuid) FROM generate_series(1, 2) AS n");
-    hold(1, 1, "7", "'0/1'");
-    SchemaScripts.ADMIN.apply(database.admin());
-
-    assertThat(database.texts("SELECT outbox_resend(true)")).containsExactly("1");
   }
 
   @Test
@@ -127,7 +103,7 @@ class HoldingEventsIT {
   private static String holding(int first, int last, String hash, String lsn) {
     return """
         SELECT outbox_cdc_hold('outbox', md5('session')::uuid, jsonb_agg(jsonb_build_object(
-          'id', md5(n::text)::uuid, 'table_name', 'public.outbox', 'hash', %s, 'lsn', %s, 'topic', 't', 'state', 'queued',
+          'id', md5(n::text)::uuid, 'table_name', 'public.outbox', 'position', n, 'hash', %s, 'lsn', %s, 'topic', 't', 'state', 'queued',
           'names', ARRAY['payload'], 'types', ARRAY['JSON'], 'texts', ARRAY[n::text]) ORDER BY n))
         FROM generate_series(%d, %d) AS n"""
         .formatted(hash, lsn, first, last);

@@ -45,15 +45,12 @@ class HousekeeperRoleIT {
   }
 
   @Test
-  void should_mark_and_clean_up_from_the_first_call_on() throws Exception {
-    database.run("TRUNCATE outbox_marks");
+  void should_clean_up_the_rows_that_the_relay_has_marked() throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
-      Sql.run(scheduler, "SELECT outbox_mark_published()");
       anEvent().callOne(database.admin(), "outbox_append");
-      Sql.run(scheduler, "SELECT outbox_mark_published()");
-      DecodedInserts.next(database.admin());
+      assertThat(Sql.texts(scheduler, "SELECT outbox_mark_published(), outbox_cleanup('0')")).containsExactly("0|0");
+      CdcRelay.deliver(database.admin());
 
-      assertThat(Sql.texts(scheduler, "SELECT outbox_mark_published()")).containsExactly("1");
       assertThat(Sql.texts(scheduler, "SELECT outbox_cleanup('0')")).containsExactly("1");
     }
   }
@@ -73,9 +70,9 @@ class HousekeeperRoleIT {
         "TRUNCATE outbox",
         "SELECT nextval('outbox_position_seq')",
         "SELECT outbox_write('Order', '42', 'OrderPlaced', '{}')",
-        "SELECT outbox_resend(false)",
-        "SELECT outbox_slot_made()",
-        "SELECT outbox_slot_gone()",
+        "SELECT outbox_give_up_slots('outbox')",
+"SELECT outbox_start_baselines('outbox')",
+"SELECT outbox_cdc_settle('outbox', 'public.outbox', '{}', '{}', '{}')",
       })
   void should_not_let_the_housekeeper_do_anything_else(String statement) throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
@@ -88,8 +85,8 @@ class HousekeeperRoleIT {
       strings = {
         "SELECT outbox_cleanup('0')",
         "SELECT outbox_mark_published()",
-        "SELECT outbox_resend(false)",
-        "SELECT * FROM outbox_marks",
+        "SELECT outbox_give_up_slots('outbox')",
+"SELECT * FROM outbox_baselines",
         "SELECT outbox_relay_obstacle()",
       })
   void should_let_nobody_else_keep_house(String statement) throws Exception {

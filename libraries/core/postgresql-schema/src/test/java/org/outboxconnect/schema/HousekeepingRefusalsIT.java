@@ -65,15 +65,6 @@ class HousekeepingRefusalsIT {
         "outbox_cleanup('1 day', outbox => 'no_table')  | relation \"no_table\" does not exist",
         "outbox_cleanup('1 day', outbox => 'looks_like_one') | expected an outbox, found looks_like_one.",
         "outbox_cleanup('1 day', outbox => 'view_of_one')    | expected an outbox, found view_of_one.",
-        "outbox_mark_published(0)        | outbox_mark_published: expected a batch of at least 1 row, found 0.",
-        "outbox_mark_published(outbox => 'view_of_one') | outbox_mark_published: expected an outbox, found view_of_one.",
-        "outbox_slot_made('other') | outbox_slot_made: expected a slot that a relay can read, but slot \"other\" does not exist",
-        "outbox_resend()                 | function outbox_resend() does not exist",
-        "outbox_resend(NULL)             | outbox_resend: expected keep_rows to be true or false, found NULL.",
-        "outbox_resend(false, NULL)      | outbox_resend: expected a batch of at least 1 row, found NULL.",
-        "outbox_resend(false, outbox => 'view_of_one') | outbox_resend: expected an outbox, found view_of_one.",
-        "outbox_mark_published(shards => 0)     | Outbox public.outbox: expected 1 or more shards, found 0.",
-        "outbox_resend(false, shards => -1)     | Outbox public.outbox: expected 1 or more shards, found -1.",
       })
   void should_refuse_the_call_when_an_argument_makes_no_sense(String call, String message) {
     assertThatThrownBy(() -> database.run("SELECT " + call)).hasMessageContaining(message);

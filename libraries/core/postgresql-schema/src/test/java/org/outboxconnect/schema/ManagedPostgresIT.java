@@ -46,7 +46,7 @@ class ManagedPostgresIT {
       for (String relay : List.of("unknown", "cdc", "switching", "polling")) {
         Sql.run(
             admin,
-            "SELECT outbox_set_relay('%s', messages => true)".formatted(relay),
+            "SELECT outbox_set_relay('%s')".formatted(relay),
             WRITE,
             WRITE.replace("_write", "_emit"),
             WRITE.replace("_write", "_append"),
@@ -54,8 +54,8 @@ class ManagedPostgresIT {
             "SELECT outbox_cleanup('7 days')");
       }
       assertThat(Sql.texts(admin, "SELECT count(*) FROM outbox")).containsExactly("12");
-      assertThat(Sql.texts(admin, "SELECT relay, fallback_rows FROM outbox_status"))
-          .containsExactly("polling|6");
+      assertThat(Sql.texts(admin, "SELECT relay, pending_rows FROM outbox_status"))
+          .containsExactly("polling|12");
       assertThat(Sql.texts(admin, "SELECT outbox_polling_register('outbox')"))
           .containsExactly("null");
 

@@ -48,10 +48,9 @@ class MergedRulesIT extends DatabasePerTest {
   }
 
   @Test
-  void should_keep_checking_messages_and_merge_again_when_the_merged_constraint_is_dropped()
+  void should_keep_checking_events_and_merge_again_when_the_merged_constraint_is_dropped()
       throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
-    database.declareMessages();
 
     database.run("ALTER TABLE outbox DROP CONSTRAINT merged_event_rules");
     assertRefused(database.admin(), "SELECT outbox_emit('a', 'a', ' ', '1'::jsonb)", BLANK);
@@ -64,7 +63,6 @@ class MergedRulesIT extends DatabasePerTest {
   void should_keep_a_rule_whose_constraint_is_renamed() throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
     database.run("ALTER TABLE outbox RENAME CONSTRAINT %s TO ck_type".formatted(BLANK));
-    database.declareMessages();
 
     assertRefused(database.admin(), INSERT.formatted(" ", "NULL"), BLANK);
     assertRefused(database.admin(), "SELECT outbox_emit('a', 'a', ' ', '1'::jsonb)", BLANK);

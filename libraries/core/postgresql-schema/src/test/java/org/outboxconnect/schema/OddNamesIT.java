@@ -22,10 +22,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OddNamesIT {
 
   private static final String PUBLICATION = "\"the-one.of%s;$1\"";
-  private static final String INSERTS_AND_MESSAGES =
+  private static final String INSERTS =
       "SELECT data FROM pg_logical_slot_get_binary_changes('odd', NULL, NULL,"
-          + " 'proto_version', '1', 'messages', 'true', 'publication_names', ?)"
-          + " WHERE get_byte(data, 0) IN (ascii('I'), ascii('M'))";
+          + " 'proto_version', '1',  'publication_names', ?)"
+          + " WHERE get_byte(data, 0) = ascii('I')";
 
   private static TestDatabase database;
 
@@ -65,9 +65,17 @@ class OddNamesIT {
     }
 
     assertThat(database.texts("SELECT payload FROM %s ORDER BY position".formatted(outbox)))
-        .containsExactly("1", "2"); // those of _append
-    assertThat(Sql.texts(database.admin(), INSERTS_AND_MESSAGES, PUBLICATION)).hasSize(6);
+        .containsExactly("1", "2", "1", "2", "1", "2");
+    assertThat(Sql.texts(database.admin(), INSERTS, PUBLICATION)).hasSize(6);
     assertThat(database.texts("SELECT id FROM public.outbox")).isEmpty();
+    assertThat(database.texts("SELECT %s.%s() ->> 'publication'".formatted(quoted(schema), quoted(table + "_names"))))
+        .containsExactly(PUBLICATION.substring(1, PUBLICATION.length() - 1));
+    Sql.texts(
+        database.admin(),
+        "SELECT outbox_cdc_settle('odd', ?, array_agg(position), array_agg(id), '{}') FROM " + outbox,
+        schema + "." + table);
+    assertThat(database.texts("SELECT payload FROM %s WHERE published_at IS NOT NULL ORDER BY position".formatted(outbox)))
+        .containsExactly("1", "2"); // those of _append
   }
 
   static Stream<Arguments> names() {

@@ -14,7 +14,7 @@ class OtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")
   @ValueSource(ints = {15, 16, 17})
-  void should_keep_rows_before_the_slot_and_deliver_after_it(int major) throws SQLException {
+  void should_deliver_rows_from_before_and_after_the_slot(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(major)) {
       SchemaScripts.INBOX.apply(database.admin());
       Event.write(database.admin(), anEvent().withPayload("1"));
@@ -22,16 +22,15 @@ class OtherVersionsIT {
       SchemaScripts.ADMIN.apply(database.admin());
       Event.write(database.admin(), anEvent().withPayload("2"));
 
-      assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("1");
-      assertThat(DecodedInserts.next(database.admin()))
-          .singleElement()
-          .satisfies(row -> assertThat(row).containsEntry("payload", "2").hasSize(6));
+      assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
+      assertThat(CdcRelay.deliver(database.admin())).containsExactly("2");
+      assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
       assertThat(database.texts("SELECT to_jsonb(s) ->> 'failover' FROM pg_replication_slots AS s"))
           .containsExactly(major >= 17 ? "true" : "null");
     }
   }
 
-  /** The write functions know a shard by the text of its filter. */
+  /** outbox_slot_check knows a shard by the text of its filter. */
   @ParameterizedTest(name = "PostgreSQL {0}")
   @ValueSource(ints = {15, 16, 17})
   void should_print_the_filter_of_a_shard_as_on_the_newest_version(int major) throws SQLException {

@@ -31,11 +31,9 @@ class OutboxChecksIT {
 
   OutboxChecksIT(int major) {} // JUnit wants to hand the version over, which create uses
 
-  /** With a slot, because without one the events of WAL messages become rows of the table. */
   @BeforeParameterizedClassInvocation
   static void create(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
-    database.declareMessages();
   }
 
   @AfterParameterizedClassInvocation
@@ -79,7 +77,7 @@ class OutboxChecksIT {
     }
 
     assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
-    assertThat(DecodedMessages.next(database.admin())).isEmpty();
+    assertThat(DecodedInserts.next(database.admin())).isEmpty();
   }
 
   static Stream<Arguments> refused() {

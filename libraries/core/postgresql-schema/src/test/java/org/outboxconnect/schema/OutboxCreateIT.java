@@ -77,14 +77,11 @@ class OutboxCreateIT {
     assertThat(DecodedInserts.next(database.admin(), "bank", "bank"))
         .extracting(row -> row.get("payload"))
         .containsExactly("2", "3");
-    assertThat(database.texts("SELECT payload FROM shop.events")).isEmpty();
-    assertThat(database.texts("SELECT payload FROM bank.events")).containsExactly("3");
-    database.run("SELECT pg_drop_replication_slot('shop')");
+    
+    String settle = "SELECT outbox_cdc_settle('bank', '%1$s', array_agg(position), array_agg(id), '{}') FROM %1$s";
+    database.run(settle.formatted("shop.events"), settle.formatted("bank.events"));
 
-    Event.call(database.admin(), "shop.events_write", anEvent().withPayload("4"));
-    Event.call(database.admin(), "bank.events_write", anEvent().withPayload("5"));
-
-    assertThat(database.texts("SELECT payload FROM shop.events")).containsExactly("4");
+    assertThat(database.texts("SELECT payload FROM shop.events")).containsExactly("1");
     assertThat(database.texts("SELECT payload FROM bank.events")).containsExactly("3");
   }
 
@@ -106,7 +103,7 @@ class OutboxCreateIT {
 
     assertThat(database.texts(rights)).isEqualTo(before);
     assertThat(database.texts("SELECT payload FROM outbox ORDER BY position"))
-        .containsExactly("1", "2", "3");
+        .containsExactly("1", "2", "3", "4");
     assertThat(DecodedInserts.next(database.admin(), "second", "outbox"))
         .extracting(row -> row.get("payload"))
         .containsExactly("4");
@@ -134,24 +131,6 @@ class OutboxCreateIT {
         .hasSize(5)
         .containsOnly("outbox_owner|{outbox_owner=X/outbox_owner}");
     database.run("DROP ROLE \"Next Migrator\"");
-  }
-
-  @Test
-  void should_keep_the_rows_when_the_publication_does_not_have_the_table_or_inserts()
-      throws Exception {
-    SchemaScripts.ADMIN.apply(database.admin());
-    database.run("SELECT outbox_create('public', 'events')");
-    Event.call(database.admin(), "events_write", anEvent().withPayload("1"));
-    database.run("ALTER PUBLICATION outbox ADD TABLE events");
-    Event.call(database.admin(), "events_write", anEvent().withPayload("2"));
-    database.run("ALTER PUBLICATION outbox SET (publish = 'update')");
-    Event.call(database.admin(), "events_write", anEvent().withPayload("3"));
-    database.run("DROP PUBLICATION outbox", "CREATE PUBLICATION outbox FOR ALL TABLES");
-    database.repairSlot();
-    Event.call(database.admin(), "events_write", anEvent().withPayload("4"));
-
-    assertThat(database.texts("SELECT payload FROM events ORDER BY position"))
-        .containsExactly("1", "3");
   }
 
   @Test
@@ -206,7 +185,6 @@ class OutboxCreateIT {
         "SELECT outbox_create('%s', '%s', '%s', '%s')".formatted(schema, table, slot, publication),
         "CREATE PUBLICATION %s FOR TABLE %s.%s WITH (publish = 'insert')"
             .formatted(publication, schema, table),
-        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot),
-        "SELECT outbox_slot_made('%s', '%s')".formatted(slot, publication));
+        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot));
   }
 }

@@ -47,10 +47,10 @@ class OutboxWriteIT {
   }
 
   @Test
-  void should_leave_no_row_and_one_decoded_insert_when_the_transaction_commits() throws Exception {
+  void should_leave_a_transient_row_and_one_decoded_insert_when_the_transaction_commits() throws Exception {
     Event.write(database.admin(), anEvent().withId(ID).withHeaders("{\"a\": 1}"));
 
-    assertThat(database.texts("SELECT * FROM outbox")).isEmpty();
+    assertThat(database.texts("SELECT id, transient, published_at FROM outbox")).containsExactly(ID + "|t|null");
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
         .satisfies(
@@ -160,7 +160,7 @@ class OutboxWriteIT {
             .texts("SELECT outbox_write('Order', '42', 'OrderPlaced', '{\"total\": 7}')")
             .get(0);
 
-    assertThat(database.texts("SELECT * FROM outbox")).isEmpty();
+    assertThat(database.texts("SELECT id, transient FROM outbox")).containsExactly(id + "|t");
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
         .satisfies(
@@ -182,40 +182,5 @@ class OutboxWriteIT {
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
         .satisfies(row -> assertThat(row).containsEntry("headers", "{\"a\": \"b\"}"));
-  }
-
-  @Test
-  void should_refuse_the_event_when_its_id_was_kept_before() throws Exception {
-    database.run(
-        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload)"
-            + " VALUES ('%s', 'Order', '42', 'OrderPlaced', '{}')".formatted(ID));
-
-    assertThatThrownBy(() -> Event.write(database.admin(), anEvent().withId(ID)))
-        .hasMessageContaining("outbox_pkey");
-  }
-
-  @Test
-  void should_stay_small_without_vacuum_when_events_come_one_by_one() throws Exception {
-    database.run("ALTER TABLE outbox SET (autovacuum_enabled = false)");
-    try {
-      assertThat(pagesAfterWritingOneByOne(Connection.TRANSACTION_READ_COMMITTED)).isLessThan(10);
-      assertThat(pagesAfterWritingOneByOne(Connection.TRANSACTION_SERIALIZABLE))
-          .as("control: without the read of the page each row takes new space")
-          .isGreaterThan(20);
-    } finally {
-      database.run("ALTER TABLE outbox RESET (autovacuum_enabled)");
-    }
-  }
-
-  private static int pagesAfterWritingOneByOne(int isolation) throws SQLException {
-    database.run("TRUNCATE outbox");
-    Event event = anEvent().withPayload("\"" + "x".repeat(400) + "\"");
-    try (Connection connection = database.connect()) {
-      connection.setTransactionIsolation(isolation);
-      for (int i = 0; i < 500; i++) {
-        Event.write(connection, event);
-      }
-    }
-    return Integer.parseInt(database.texts("SELECT pg_relation_size('outbox') / 8192").get(0));
   }
 }

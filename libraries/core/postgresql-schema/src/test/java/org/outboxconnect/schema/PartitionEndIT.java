@@ -7,15 +7,13 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.testing.SuspendedWalWriter;
 import org.postgresql.PGConnection;
 
-/** The position behind the last row of a partition is noted when no more rows can come. */
+/** A partition is kept while a transaction can still add a row to it. */
 @Tag("ci")
 @OldestInSoak
 class PartitionEndIT extends DatabasePerTest {
 
-  private static final String NOTED = "SELECT lsn FROM outbox_partition_ends";
 
   private DailyOutbox outbox;
 
@@ -26,9 +24,7 @@ class PartitionEndIT extends DatabasePerTest {
 
   @Test
   void should_wait_for_a_transaction_that_began_before_the_end() throws Exception {
-    database.run(
-        "CREATE PUBLICATION daily FOR TABLE daily",
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    
     try (Connection late = database.connect()) {
       late.setAutoCommit(false);
       Sql.run(late, "SELECT 1");
@@ -38,9 +34,6 @@ class PartitionEndIT extends DatabasePerTest {
           .containsExactly(
               "Kept partition just_ended: process %d is in a transaction that began before the end."
                   .formatted(late.unwrap(PGConnection.class).getBackendPID()));
-      assertThat(database.texts(NOTED)).isEmpty();
-      // The control: noted now, the position would be confirmed before the row is.
-      String naive = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
 
       Sql.run(late, "SELECT daily_append('Order', '42', 'OrderPlaced', '{}')");
       late.commit();
@@ -51,8 +44,6 @@ class PartitionEndIT extends DatabasePerTest {
           .singleElement()
           .asString()
           .contains("just_ended: it holds rows that are not known to be published");
-      assertThat(database.texts(commitLies("> '%s'".formatted(naive)))).containsExactly("t");
-      assertThat(database.texts(commitLies("<= (%s)".formatted(NOTED)))).containsExactly("t");
     }
   }
 
@@ -66,7 +57,6 @@ class PartitionEndIT extends DatabasePerTest {
           .containsExactly(
               "Kept partition daily_p20250101: a prepared transaction has rows in it"
                   + " (see pg_prepared_xacts).");
-      assertThat(database.texts(NOTED)).isEmpty();
     } finally {
       outbox.run("COMMIT PREPARED 'partitions'");
     }
@@ -81,7 +71,6 @@ class PartitionEndIT extends DatabasePerTest {
         "CREATE ROLE partition_keeper",
         "GRANT ALL ON SCHEMA public TO partition_keeper",
         "GRANT ALL ON ALL ROUTINES IN SCHEMA public TO partition_keeper",
-        "ALTER TABLE outbox_partition_ends OWNER TO partition_keeper",
         "ALTER TABLE daily OWNER TO partition_keeper",
         "ALTER TABLE daily_p20250101 OWNER TO partition_keeper");
     try (Connection keeper = database.connectAs("partition_keeper");
@@ -117,33 +106,6 @@ class PartitionEndIT extends DatabasePerTest {
     assertThat(outbox.partitions()).hasSize(1);
   }
 
-  /** Asynchronous commits lie in memory for a while, behind pg_current_wal_lsn. */
-  @Test
-  void should_note_a_position_behind_asynchronous_commits() throws Exception {
-    outbox.makeDay("2025-01-01");
-    database.run(
-        "CREATE PUBLICATION daily FOR TABLE daily",
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-    SuspendedWalWriter walWriter;
-    try (Connection connection = database.connect()) {
-      walWriter = SuspendedWalWriter.of(connection);
-    }
-    try (Connection writer = database.connect()) {
-      Sql.run(writer, "SET synchronous_commit = off", DailyOutbox.insertAt("2025-01-01", true));
-      String naive =
-          database
-              .texts(
-                  "SELECT lsn FROM pg_current_wal_lsn() AS lsn WHERE lsn < pg_current_wal_insert_lsn()")
-              .get(0);
-      outbox.drop("{}");
-
-      // The control: a slot could confirm the naive position and not have the row yet.
-      assertThat(database.texts(commitLies("> '%s'".formatted(naive)))).containsExactly("t");
-    } finally {
-      walWriter.resume();
-    }
-  }
-
   /** Replaces the partition of today by one that ends now and one for the rest of the day. */
   private void endTodaysPartitionNow() throws SQLException {
     outbox.run(
@@ -157,17 +119,5 @@ class PartitionEndIT extends DatabasePerTest {
           EXECUTE format('CREATE TABLE just_ended PARTITION OF daily FOR VALUES FROM (%L) TO (%L)', today.starts, clock_timestamp());
           PERFORM outbox_create_partitions('daily');
         END $$""");
-  }
-
-  /** Compares the position behind the commit of the row with another, as the slot sees it. */
-  private static String commitLies(String comparison) {
-    return """
-        WITH change AS MATERIALIZED (
-          SELECT lsn, xid, chr(get_byte(data, 0)) AS kind
-          FROM pg_logical_slot_peek_binary_changes(
-            'outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'daily'))
-        SELECT lsn %s FROM change
-        WHERE kind = 'C' AND xid IN (SELECT xid FROM change WHERE kind = 'I')"""
-        .formatted(comparison);
   }
 }

@@ -68,17 +68,6 @@ class PartitionPublicationIT extends DatabasePerTest {
   }
 
   @Test
-  void should_send_messages_of_the_partitioned_outbox_and_keep_no_row() throws Exception {
-    database.run("SELECT outbox_set_relay('unknown', messages => true, outbox => 'daily')");
-    Event.call(database.admin(), "daily_emit", anEvent());
-    assertThat(database.texts("SELECT 1 FROM daily")).isEmpty();
-
-    database.run("DROP PUBLICATION outbox");
-    Event.call(database.admin(), "daily_emit", anEvent());
-    assertThat(database.texts("SELECT 1 FROM daily")).hasSize(1);
-  }
-
-  @Test
   void should_let_a_service_append_and_nothing_else() throws Exception {
     String partition =
         database.texts("SELECT min(partition::text) FROM outbox_partitions('daily')").get(0);
@@ -92,7 +81,7 @@ class PartitionPublicationIT extends DatabasePerTest {
             "SELECT outbox_create_partitions('daily')",
             "SELECT outbox_partitions('daily')",
             "CALL outbox_drop_partitions('daily', '0', '{}')",
-            "SELECT * FROM outbox_partition_ends"
+            "SELECT * FROM outbox_baselines"
           }) {
         assertThatThrownBy(() -> Sql.run(service, denied))
             .as(denied)

@@ -163,10 +163,8 @@ class PartitionedOutboxIT extends DatabasePerTest {
         "CREATE FUNCTION unnest(name[]) RETURNS SETOF name" + trap,
         "CREATE FUNCTION cardinality(regclass[]) RETURNS integer" + trap,
         "CREATE FUNCTION pg_sleep(numeric) RETURNS void" + trap,
-        "CREATE FUNCTION outbox_slot_behind_because(text, pg_lsn) RETURNS text" + trap,
         "SELECT outbox_create_partitions('daily', 0, '2025-01-01')");
 
-    assertThat(outbox.drop("{nothing}")).hasSize(1);
     assertThat(outbox.drop("{}")).containsExactly("Dropped partition daily_p20250101.");
   }
 

@@ -20,7 +20,6 @@ class PartitionsOtherVersionsIT {
   void should_make_fill_keep_and_drop_a_partition(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(major)) {
       DailyOutbox outbox = DailyOutbox.create(database);
-      database.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
       try (Connection writer = database.connect()) {
         writer.setAutoCommit(false);
         Sql.run(writer, APPEND);
@@ -35,13 +34,8 @@ class PartitionsOtherVersionsIT {
           .singleElement()
           .asString()
           .contains(
-              "not known to be published, the first at position 3", "slot outbox has confirmed");
+              "not known to be published, the first at position 3");
       outbox.markAllPublished();
-      assertThat(outbox.drop("{outbox}"))
-          .singleElement()
-          .asString()
-          .startsWith("Kept partition daily_p20250101: slot outbox has confirmed");
-      database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
       assertThat(outbox.drop("{outbox}")).isEqualTo(List.of("Dropped partition daily_p20250101."));
     }
   }

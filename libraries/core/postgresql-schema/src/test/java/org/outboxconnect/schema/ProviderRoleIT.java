@@ -112,7 +112,7 @@ class ProviderRoleIT {
       Event.call(service, schema + ".outbox_append", anEvent());
 
       assertThat(Sql.texts(superuser, "SELECT count(*) FROM %s.outbox".formatted(schema)))
-          .containsExactly("1");
+          .containsExactly("3");
       assertThat(DecodedInserts.next(superuser)).hasSize(3);
       assertThat(
               Sql.texts(

@@ -49,14 +49,14 @@ class PublicationNameIT {
       throws SQLException {
     database.run(
         "UPDATE outbox_registry SET publication_name = 'OrderEvents'",
-        "SELECT outbox_set_relay('cdc', messages => true)",
+        "SELECT outbox_set_relay('cdc')",
         "CREATE PUBLICATION \"OrderEvents\" FOR TABLE outbox, outbox_heartbeat",
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
 
     Event.write(database.admin(), anEvent());
     Event.call(database.admin(), "outbox_emit", anEvent());
 
-    assertThat(database.texts("SELECT problem_code, fallback_rows FROM outbox_status"))
+    assertThat(database.texts("SELECT problem_code, pending_rows FROM outbox_status"))
         .containsExactly("publication_name|2");
   }
 }

@@ -29,7 +29,7 @@ class ReadmeIT {
             .filter(block -> List.of("shell", "sql").contains(block.language()))
             .toList();
     try (WorkFolder folder = WorkFolder.create();
-        PostgresServer server = PostgresServer.builder().start(folder)) {
+        PostgresServer server = PostgresServer.builder().setting("outbox.shared_roles", "off").start(folder)) {
       server.createDatabase("shop");
       for (Block block : blocks) {
         run(
@@ -41,9 +41,29 @@ class ReadmeIT {
         assertThat(DecodedInserts.next(superuser))
             .extracting(row -> row.get("event_type") + row.get("headers"))
             .containsExactly("OrderPlaced{}", "OrderPlaced{\"schema\": \"2\"}", "OrderPaid{}");
-        assertThat(Sql.texts(superuser, "SELECT id FROM outbox_connect.outbox")).isEmpty();
+        
       }
       assertRoles(server);
+    }
+  }
+
+  @Test
+  void should_clean_up_when_the_housekeeping_statements_are_run() throws Exception {
+    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+      SchemaScripts.INBOX.apply(database.admin());
+      database.run(
+          "INSERT INTO inbox SELECT 'c', gen_random_uuid(), now() - n * interval '31 days' FROM generate_series(0, 2) AS n",
+          Backlog.write("outbox_append", 2),
+          "UPDATE outbox SET created_at = now() - interval '9 days', published_at = now() - interval '8 days' WHERE payload = '1'");
+
+      database.run(
+          Readme.theBlock("docs/operations/housekeeping.md", "sql")
+              .lines()
+              .filter(line -> line.matches("(DO|SELECT) .*;"))
+              .toArray(String[]::new));
+
+      assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("2");
+      assertThat(database.texts("SELECT consumer FROM inbox")).hasSize(1);
     }
   }
 

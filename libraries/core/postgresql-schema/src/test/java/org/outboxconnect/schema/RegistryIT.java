@@ -50,76 +50,15 @@ class RegistryIT {
         .containsExactly("s_2_0", "s_2_1");
     assertThat(database.texts("SELECT pubname FROM pg_publication ORDER BY 1"))
         .containsExactly("p_2_0", "p_2_1");
-    assertThat(database.texts("SELECT id FROM outbox_fallback")).isEmpty();
   }
 
   @Test
-  void should_keep_filtered_rows_with_functions_that_were_generated_on_14() throws SQLException {
-    SchemaScripts.ADMIN.apply(admin);
-    try (TestDatabase old = TestDatabase.withOutbox(14)) {
-      old.declareMessages();
-      database.run(
-          old.texts("SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_'")
-              .toArray(String[]::new));
-    }
-    Event.numbered(admin, "outbox_write", 1);
-    database.run("ALTER PUBLICATION outbox SET TABLE outbox WHERE (aggregate_type <> 'Order')");
-
-    Event.numbered(admin, "outbox_write", 2);
-    Event.numbered(admin, "outbox_emit", 3);
-
-    assertThat(database.texts(UNPUBLISHED)).containsExactly("2", "3");
-  }
-
-  @Test
-  void should_keep_the_row_when_the_publication_lacks_an_event_column() throws SQLException {
-    SchemaScripts.ADMIN.apply(admin);
-    database.run("ALTER PUBLICATION outbox SET TABLE outbox (id, payload)");
-
-    Event.numbered(admin, "outbox_write", 1);
-
-    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
-  }
-
-  @Test
-  void should_not_mark_the_rows_that_an_advanced_slot_has_skipped() throws SQLException {
-    SchemaScripts.ADMIN.apply(admin);
-    CdcRelay.register(admin);
-    Event.numbered(admin, "outbox_append", 1);
-
-    markTwiceAroundAnAdvance();
-    markTwiceAroundAnAdvance();
-
-    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
-    assertThat(database.texts("SELECT problem, possible_gap FROM outbox_status").get(0))
-        .contains("1 unpublished rows", "recreated or advanced");
-    assertThat(database.texts("SELECT outbox_resend(true), outbox_clear_gap()"))
-        .containsExactly("1|t");
-    assertThat(database.texts("SELECT problem, possible_gap FROM outbox_status"))
-        .containsExactly("null|null");
-  }
-
-  @Test
-  void should_not_mark_fallback_rows_when_the_slot_was_recreated_by_hand() throws SQLException {
-    SchemaScripts.ADMIN.apply(admin);
-    database.dropSlot();
-    Event.numbered(admin, "outbox_write", 1);
-    database.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-
-    markTwiceAroundAnAdvance();
-    markTwiceAroundAnAdvance();
-
-    assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
-    assertThat(database.texts("SELECT outbox_resend(true)")).containsExactly("1");
-  }
-
-  @Test
-  void should_not_mark_the_rows_of_a_polled_outbox() throws SQLException {
+  void should_not_let_a_slot_settle_the_rows_of_a_polled_outbox() throws SQLException {
     SchemaScripts.ADMIN.apply(admin);
     database.run("SELECT outbox_polling_register('outbox')");
     Event.numbered(admin, "outbox_write", 1);
 
-    markTwiceAroundAnAdvance();
+    assertThat(CdcRelay.deliver(admin)).containsExactly("1");
 
     assertThat(database.texts(UNPUBLISHED)).containsExactly("1");
   }
@@ -139,7 +78,9 @@ class RegistryIT {
     database.run("SELECT outbox_set_relay('cdc')");
     Event.numbered(admin, "outbox_write", 2);
 
-    assertThat(CdcRelay.publishFallbackRows(admin)).containsExactly("1");
+    assertThat(database.texts(UNPUBLISHED)).containsExactly("1", "2");
+    assertThat(CdcRelay.deliver(admin)).containsExactly("1", "2");
+    assertThat(database.texts(UNPUBLISHED)).isEmpty();
   }
 
   @Test
@@ -149,7 +90,7 @@ class RegistryIT {
     assertThat(database.texts(HOURS)).containsExactly("null");
 
     database.run(
-        "SELECT outbox_cdc_register('outbox_2_0', 'outbox_2_0', false)",
+        "SELECT outbox_cdc_register('outbox_2_0', 'outbox_2_0')",
         "UPDATE outbox_registry SET relay_since = now() - interval '5 hours'");
     assertThat(database.texts(HOURS)).containsExactly("5");
 
@@ -167,7 +108,7 @@ class RegistryIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"unknown", "cdc", "polling"})
+  @ValueSource(strings = {"unknown", "polling"})
   void should_report_the_age_of_a_row_that_is_waiting(String relay) throws SQLException {
     database.run("SELECT outbox_set_relay('%s')".formatted(relay));
     Event.numbered(admin, "outbox_write", 1);
@@ -179,7 +120,7 @@ class RegistryIT {
   }
 
   @Test
-  void should_take_the_age_from_an_acknowledged_heartbeat_and_prune_nothing() throws SQLException {
+  void should_take_the_age_from_an_acknowledged_heartbeat_and_prune_the_older_ones() throws SQLException {
     database.run(Shards.create(2));
     SchemaScripts.ADMIN.apply(admin);
     String hours =
@@ -198,7 +139,7 @@ class RegistryIT {
         "SELECT outbox_beat('outbox_2_1', now() - interval '2 hours')",
         "SELECT outbox_beat('outbox_2_1', now() + interval '1 hour')");
     assertThat(database.texts(hours).get(0)).endsWith("|2|0");
-    assertThat(database.texts("SELECT 1 FROM outbox_heartbeat")).hasSize(5);
+    assertThat(database.texts("SELECT 1 FROM outbox_heartbeat")).hasSize(3);
   }
 
   @Test
@@ -225,17 +166,22 @@ class RegistryIT {
   }
 
   @Test
-  void should_count_a_large_backlog_of_fallback_rows_apart_from_the_delay() throws SQLException {
-    database.run(
-        "SELECT outbox_set_relay('cdc')",
-        "SELECT outbox_write('order', 'a', 'x', '{}'::jsonb) FROM generate_series(1, 10001)",
-        "UPDATE outbox SET created_at = now() - interval '3 hours' WHERE position = 1");
+  void should_report_the_pending_rows_and_the_size_of_the_table() throws SQLException {
+    database.run("SELECT outbox_set_relay('cdc')", Backlog.write("outbox_write", 12_000));
 
-    assertThat(
-            database.texts(
-                "SELECT fallback_rows, extract(hour FROM fallback_age), extract(hour FROM relay_delay)"
-                    + " FROM outbox_status"))
-        .containsExactly("10001|3|0");
+    assertThat(database.texts("SELECT pending_rows, table_bytes = pg_total_relation_size('outbox'), fallback_rows, fallback_age FROM outbox_status"))
+        .containsExactly("12000|t|0|null");
+  }
+
+  @Test
+  void should_report_rows_that_wait_beside_a_slot_without_a_registered_relay() throws SQLException {
+    SchemaScripts.ADMIN.apply(admin);
+    Event.numbered(admin, "outbox_write", 1);
+    assertThat(database.texts("SELECT problem_code FROM outbox_status")).containsExactly("null");
+
+    database.run("UPDATE outbox SET created_at = now() - interval '11 minutes'");
+
+    assertThat(database.texts("SELECT problem_code FROM outbox_status")).containsExactly("relay_unknown");
   }
 
   @Test
@@ -265,13 +211,5 @@ class RegistryIT {
       database.run("SELECT outbox_beat('%s')".formatted(slot));
       DecodedInserts.next(admin, slot, slot);
     }
-  }
-
-  private void markTwiceAroundAnAdvance() throws SQLException {
-    database.run(
-        "SELECT outbox_mark_published()",
-        "CREATE TEMPORARY TABLE flush_wal () ON COMMIT DROP",
-        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())",
-        "SELECT outbox_mark_published()");
   }
 }

@@ -3,7 +3,6 @@ package org.outboxconnect.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.schema.Event.anEvent;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,10 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Whether a relay can see an event is asked in two places: by the write functions, fast, and by
- * housekeeping, in words. A row that one keeps the other must not throw away.
- */
+/** Whether a slot can deliver an event is reported, and the row stays either way. */
 @Tag("extended")
 class RelayObstacleIT {
 
@@ -23,7 +19,6 @@ class RelayObstacleIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
-    database.declareMessages();
   }
 
   @AfterEach
@@ -42,18 +37,19 @@ class RelayObstacleIT {
         "no table                           | false | ALTER PUBLICATION outbox DROP TABLE outbox",
         "a row filter                       | false | ALTER PUBLICATION outbox SET TABLE outbox WHERE (event_type <> '')",
         "the schema of the table            | false | DROP PUBLICATION outbox; CREATE PUBLICATION outbox FOR TABLES IN SCHEMA public",
+        "no event column                    | false | ALTER PUBLICATION outbox SET TABLE outbox (id, payload, position, transient)",
+        "no position                        | false | ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient)",
+        "no column transient                | false | ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, position)",
         "no slot                            | false | SELECT pg_drop_replication_slot('outbox')",
         "a temporary slot                   | false | SELECT pg_drop_replication_slot('outbox'); SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', true)"
       })
-  void should_be_seen_alike_by_writing_and_by_housekeeping(
+  void should_keep_the_rows_and_report_the_obstacle(
       String state, boolean isRelayed, String change) throws SQLException {
     database.run(change);
-    try (Connection fresh = database.connect()) { // one that remembers nothing
-      Event.write(fresh, anEvent());
-      Event.call(fresh, "outbox_emit", anEvent());
-    }
+    Event.write(database.admin(), anEvent());
+    Event.call(database.admin(), "outbox_emit", anEvent());
 
-    assertThat(database.texts("SELECT 1 FROM outbox")).hasSize(isRelayed ? 0 : 2);
+    assertThat(database.texts("SELECT 1 FROM outbox")).hasSize(2);
     assertThat(database.texts("SELECT outbox_relay_obstacle() IS NULL"))
         .containsExactly(isRelayed ? "t" : "f");
   }

@@ -31,8 +31,7 @@ class ReplayIT {
 
   @ParameterizedTest
   @PostgresVersions
-  void should_send_rows_in_order_and_mark_them_only_then_when_they_are_unmarked(int major)
-      throws SQLException {
+  void should_send_transient_copies_in_order_when_rows_are_unmarked(int major) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
     appendPublished("outbox", 3);
     database.run("UPDATE outbox SET published_at = now() WHERE payload = '1'"); // now stored last
@@ -41,31 +40,36 @@ class ReplayIT {
     try (Connection housekeeper = database.connectAs("outbox_housekeeper")) {
       Sql.run(housekeeper, "UPDATE outbox SET published_at = NULL");
     }
-    database.run("SELECT outbox_mark_published()", "SELECT outbox_mark_published()");
 
-    assertThat(database.texts(UNPUBLISHED)).containsExactly("1", "2", "3");
-    assertThat(delivered("id")).hasSize(3).isEqualTo(ids);
-    assertThat(database.texts("SELECT outbox_mark_published()")).containsExactly("3");
+    assertThat(database.texts("SELECT headers ->> '__outbox.eventId' FROM outbox WHERE published_at IS NULL ORDER BY position"))
+        .hasSize(3).isEqualTo(ids);
+    assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2", "3");
     assertThat(database.texts("SELECT DISTINCT headers FROM outbox")).containsExactly("{}");
   }
 
   @Test
-  void should_publish_unmarked_rows_later_when_the_slot_is_missing() throws SQLException {
+  void should_not_mark_a_pending_row_with_the_id_of_an_unmarked_one() throws SQLException {
+    database = TestDatabase.withOutbox(18);
+    DailyOutbox.create(database);
+    database.run("SELECT outbox_set_relay('cdc', 'daily')");
+    appendPublished("daily", 1);
+    database.run("SELECT daily_emit('order', '1', 'Paid', '2', id => id) FROM daily");
+
+    database.run("UPDATE daily SET published_at = NULL WHERE payload = '1'");
+
+    assertThat(database.texts("SELECT payload FROM daily WHERE published_at IS NULL ORDER BY position")).containsExactly("2", "1");
+  }
+
+  @Test
+  void should_replay_without_a_slot() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     CdcRelay.register(database.admin());
     appendPublished("outbox", 2);
     database.dropSlot();
 
-    database.run("UPDATE outbox SET published_at = NULL");
+    database.run("UPDATE outbox SET published_at = NULL", "SELECT outbox_replay_start()", STEP);
 
-    assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
-        .hasMessageContaining("slot \"outbox\" does not exist");
-    SchemaScripts.ADMIN.apply(database.admin());
-    assertThat(CdcRelay.publishFallbackRows(database.admin())).containsExactly("1", "2");
-
-    database.run("UPDATE outbox SET published_at = NULL"); // now they are older than the slot
-
-    assertThat(delivered("payload")).containsExactly("1", "2");
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "1", "2");
     assertThat(database.texts(UNPUBLISHED)).isEmpty();
   }
 
@@ -81,11 +85,10 @@ class ReplayIT {
 
     assertThat(database.texts(STEP)).containsExactly("2");
 
+    assertThat(database.texts("SELECT headers ->> 'outboxReplayId', headers ->> 'outboxReplayFor' FROM outbox WHERE transient"))
+        .hasSize(2).containsOnly(replay + "|a'b");
+    assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2");
     assertThat(database.texts(ROWS)).isEqualTo(before);
-    assertThat(delivered("headers"))
-        .hasSize(2)
-        .containsOnly(
-            "{\"outboxReplayId\": \"%s\", \"outboxReplayFor\": \"a'b\"}".formatted(replay));
     assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
         .hasMessageContaining("has not finished");
     try (Connection housekeeper = database.connectAs("outbox_housekeeper")) {
@@ -117,7 +120,7 @@ class ReplayIT {
     assertThat(ofBothShards()).hasSize(3).isEqualTo(original);
     assertThat(database.texts(kept).get(0)).doesNotContain("replay");
 
-    database.run("UPDATE daily SET published_at = NULL");
+    database.run("UPDATE daily SET published_at = NULL WHERE published_at IS NOT NULL");
 
     assertThat(ofBothShards()).isEqualTo(original);
   }
@@ -128,15 +131,14 @@ class ReplayIT {
     appendPublished("outbox", 1);
     database.run(
         "SELECT outbox_append('order', '1', 'Large', '2', jsonb_build_object('a', repeat('x', 65500)))",
-        "UPDATE outbox SET published_at = now()",
-        "CREATE TABLE notes (event uuid REFERENCES outbox ON DELETE CASCADE)");
+        "UPDATE outbox SET published_at = now()");
     String unmark = "UPDATE outbox SET published_at = NULL";
 
     assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
         .hasMessageContaining("too large for the replay headers");
-    assertThatThrownBy(() -> database.run(unmark)).hasMessageContaining("foreign key");
+    assertThatThrownBy(() -> database.run(unmark)).hasMessageContaining("outbox_key_and_headers_size");
     database.run(
-        "DROP TABLE notes",
+        "UPDATE outbox SET headers = '{}'",
         "CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
         "CREATE TRIGGER skip BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION skip()");
     assertThatThrownBy(() -> database.run(unmark)).hasMessageContaining("Look for a trigger");
@@ -194,6 +196,6 @@ class ReplayIT {
     List<Map<String, String>> rows =
         DecodedInserts.next(database.admin(), "daily_2_0", "daily_2_0");
     rows.addAll(DecodedInserts.next(database.admin(), "daily_2_1", "daily_2_1"));
-    return rows.stream().map(row -> row.get("id")).toList();
+    return rows.stream().map(row -> row.get("aggregate_id") + "|" + row.get("payload")).toList();
   }
 }

@@ -59,7 +59,7 @@ class RolesIT {
           "ALTER PUBLICATION outbox SET (publish = 'update')",
           "SELECT outbox_uuidv7()",
           "SELECT outbox_create('public', 'events')",
-          "SELECT outbox_template_parts('outbox', true)");
+          "SELECT outbox_give_up_slots('outbox')");
 
   private static TestDatabase database;
 

@@ -73,7 +73,7 @@ class SchemaToolsIT {
       Event.call(copy.admin(), "outbox_append", anEvent().withPayload("4"));
 
       assertThat(copy.texts("SELECT payload FROM outbox ORDER BY position"))
-          .containsExactly("1", "2", "4");
+          .containsExactly("1", "2", "3", "4");
       assertThat(DecodedInserts.next(copy.admin(), "copy", "outbox"))
           .extracting(row -> row.get("payload"))
           .containsExactly("3", "4");
@@ -100,7 +100,7 @@ class SchemaToolsIT {
     Event.write(database.admin(), anEvent());
 
     assertThat(DecodedInserts.next(database.admin())).hasSize(2);
-    assertThat(database.texts("SELECT id FROM app.outbox")).hasSize(1);
+    assertThat(database.texts("SELECT id FROM app.outbox")).hasSize(2);
     assertThat(database.texts("SELECT * FROM app.inbox")).isEmpty();
     assertThat(
             database.texts(

@@ -7,6 +7,7 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -103,7 +104,6 @@ class SearchPathIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
-    database.declareMessages();
     database.run(
         "DROP ROLE IF EXISTS attacker",
         "CREATE ROLE attacker LOGIN IN ROLE outbox_writer",
@@ -138,20 +138,21 @@ class SearchPathIT {
 
       assertThat(Sql.texts(attacker, "SELECT id FROM pg_temp.outbox")).isEmpty();
     }
-    assertThat(DecodedInserts.next(database.admin())).hasSize(6);
+    assertThat(DecodedInserts.next(database.admin())).hasSize(7);
   }
 
   @Test
-  void should_use_none_of_the_objects_when_the_message_becomes_a_row() throws Exception {
-    database.dropSlot();
+  void should_use_none_of_the_objects_when_an_id_is_reused() throws Exception {
+    Event event = anEvent().withId(UUID.randomUUID());
     try (Connection attacker = database.connectAs("attacker")) {
       Sql.run(attacker, TRAPS);
-
-      Event.call(attacker, "public.outbox_emit", anEvent(), anEvent());
+      Event.call(attacker, "public.outbox_emit", event, event);
+      event.callOne(attacker, "public.outbox_emit");
 
       assertThat(Sql.texts(attacker, "SELECT id FROM pg_temp.outbox")).isEmpty();
     }
-    assertThat(database.texts("SELECT id FROM public.outbox")).hasSize(2);
+
+    assertThat(database.texts("SELECT id FROM public.outbox")).hasSize(3);
   }
 
   @Test
@@ -201,24 +202,27 @@ class SearchPathIT {
       Sql.run(
           attacker,
           "CREATE TEMP TABLE outbox_registry ()",
-          "CREATE TEMP TABLE outbox_marks ()",
+          "CREATE TEMP TABLE outbox_baselines ()",
           "SELECT public.outbox_cdc_register('outbox'::text, 'outbox'::text, true)",
           "SELECT public.outbox_beat('outbox'::text, pg_catalog.now())",
           "SELECT public.outbox_relay_report(NULL::regclass, 'outbox'::text, 1, 'x'::text, 1)",
           "SELECT public.outbox_clear_quarantine('public.outbox'::regclass)",
           "SELECT public.outbox_cdc_confirm('outbox'::text, '0/1'::pg_lsn)",
           "SELECT public.outbox_mark_published(1, 'public.outbox'::regclass, NULL::name, NULL::name, 1)",
-          "SELECT public.outbox_cdc_messages_until('outbox'::text, 'outbox'::text, 'x'::text)",
           "SELECT public.outbox_polling_register('public.outbox'::regclass)",
           "SELECT public.outbox_write('Order', '42', 'OrderPlaced', '1'::jsonb)",
-          "SELECT public.outbox_cdc_fallback('outbox'::text, 'outbox'::text, 1)",
-          "SELECT public.outbox_cdc_delivered('public.outbox'::regclass, '{}', '{}', '{}')",
+          "SELECT public.outbox_cdc_baselines('outbox'::text, 'outbox'::text, true)",
+"SELECT public.outbox_cdc_pending('outbox'::text, 'public.outbox'::regclass, 0::bigint, 9::bigint, '{}', 1)",
+"SELECT public.outbox_cdc_tidy('outbox'::text, 1)",
+"SELECT public.outbox_spill_obstacle('outbox'::text)",
+"SELECT public.outbox_note_spill_check('outbox'::text)",
+          "SELECT public.outbox_cdc_settle('outbox'::text, 'public.outbox'::text, '{}', '{}', '{}')",
           "SELECT public.outbox_note_gap('outbox'::text, 'x'::text)",
           "SELECT public.outbox_cdc_check('outbox'::text, 'outbox'::text)",
           "SELECT public.outbox_clear_gap('public.outbox'::regclass)",
           "SELECT public.outbox_cdc_undecodable('outbox'::text)");
 
-      assertThat(Sql.texts(attacker, "SELECT relay, fallback_rows FROM public.outbox_status"))
+      assertThat(Sql.texts(attacker, "SELECT relay, pending_rows FROM public.outbox_status"))
           .containsExactly("switching|1");
     }
   }
@@ -234,9 +238,11 @@ class SearchPathIT {
           "CREATE FUNCTION sprung() RETURNS trigger" + TRAP,
           "CREATE TRIGGER trap BEFORE DELETE OR UPDATE ON bait EXECUTE FUNCTION sprung()");
 
-      assertThatThrownBy(
-              () -> Sql.run(attacker, "SELECT outbox_cdc_delivered('bait', '{}', '{}', '{}')"))
-          .hasMessageContaining("public.bait is not a registered outbox");
+      Sql.run(
+          attacker,
+          "INSERT INTO bait (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'o', 'a', 'E', '1')",
+          "SELECT outbox_cdc_settle('outbox', 'public.bait', array_agg(position), array_agg(id), '{}') FROM bait");
+      assertThat(database.texts("SELECT reason FROM outbox_unsettled")).isEmpty();
       assertThat(Sql.texts(attacker, "SELECT outbox_polling_register('bait')"))
           .containsExactly("null");
     }

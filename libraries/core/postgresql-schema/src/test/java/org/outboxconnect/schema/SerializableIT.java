@@ -33,7 +33,6 @@ class SerializableIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(major);
-    database.declareMessages();
   }
 
   @AfterEach
@@ -55,17 +54,14 @@ class SerializableIT {
   }
 
   @Test
-  void should_fail_no_transaction_when_every_event_is_copied() throws SQLException {
-    CdcRelay.copyEverything(database.admin());
+  void should_fail_no_transaction_when_every_event_has_the_same_id() throws SQLException {
+    Event event = anEvent().withId(UUID.randomUUID());
+    Event.write(database.admin(), event);
 
-    int ofRowForm =
-        failuresOf(connection -> Sql.run(connection, "SELECT outbox_write('o', 'a', 'E', '1')"));
-    int ofArrayForm = failuresOf(connection -> Event.write(connection, anEvent(), anEvent()));
-
-    assertThat(ofRowForm).isZero();
-    assertThat(ofArrayForm).isZero();
-    assertThat(database.texts("SELECT count(*) FROM outbox_copies"))
-        .containsExactly(String.valueOf(PAIRS * 3 * 3));
+    assertThat(failuresOf(connection -> event.callOne(connection, "outbox_write"))).isZero();
+    assertThat(failuresOf(connection -> Event.write(connection, event, event))).isZero();
+    assertThat(database.texts("SELECT count(*) FROM outbox"))
+        .containsExactly(String.valueOf(PAIRS * 3 * 3 + 1));
   }
 
   @Test
@@ -75,30 +71,6 @@ class SerializableIT {
     assertThat(failures).isPositive();
     System.out.printf(
         "PostgreSQL %d: serialization failures in %d pairs of a delete by id: %d%n",
-        major, PAIRS, failures);
-  }
-
-  /** As a single event is deleted in the other isolation levels, because that tidies the page. */
-  @Test
-  void should_show_the_fault_when_a_row_is_deleted_by_a_range_of_its_place() throws SQLException {
-    database.run(
-        """
-        CREATE FUNCTION insert_and_delete_by_range() RETURNS void LANGUAGE plpgsql
-        SET enable_seqscan = off AS $$
-        DECLARE
-          inserted tid;
-        BEGIN
-          INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload)
-          VALUES (gen_random_uuid(), 'Order', '42', 'OrderPlaced', '{}') RETURNING ctid INTO inserted;
-          DELETE FROM outbox WHERE ctid BETWEEN inserted AND inserted;
-        END $$
-        """);
-    int failures =
-        failuresOf(connection -> Sql.run(connection, "SELECT insert_and_delete_by_range()"));
-
-    assertThat(failures).isPositive();
-    System.out.printf(
-        "PostgreSQL %d: serialization failures in %d pairs of a delete by range: %d%n",
         major, PAIRS, failures);
   }
 

@@ -63,7 +63,7 @@ class SeveralOutboxesIT {
     assertThat(DecodedInserts.next(database.admin()))
         .extracting(row -> row.get("payload"))
         .containsExactly("1", "2", "3");
-    assertThat(database.texts("SELECT payload FROM \"My Shop\".\"Events\"")).containsExactly("3");
+    assertThat(database.texts("SELECT payload FROM \"My Shop\".\"Events\" ORDER BY position")).containsExactly("1", "3");
   }
 
   @Test
@@ -95,8 +95,6 @@ class SeveralOutboxesIT {
     Event.call(database.admin(), "events_write", anEvent());
     Event.write(database.admin(), anEvent());
 
-    assertThat(database.texts("SELECT * FROM events")).isEmpty();
-    assertThat(database.texts("SELECT * FROM outbox")).isEmpty();
     assertThat(DecodedInserts.next(database.admin(), "second", "\"the-second\"")).hasSize(1);
     assertThat(DecodedInserts.next(database.admin())).hasSize(1);
   }

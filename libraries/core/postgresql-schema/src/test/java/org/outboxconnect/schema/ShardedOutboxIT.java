@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.schema.Event.anEvent;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("repeat")
 class ShardedOutboxIT {
 
-  private static final String MARK = "SELECT outbox_mark_published(shards => 2)";
 
   private final int major;
   private TestDatabase database;
@@ -68,93 +66,22 @@ class ShardedOutboxIT {
           .extracting(row -> row.get("payload"))
           .containsExactly("0", "1");
     }
-    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1})
-  void should_keep_the_row_at_once_when_one_slot_is_dropped(int shard) throws Exception {
-    Event.write(database.admin(), anEvent());
-    Shards.next(database, 2);
-    Event.write(database.admin(), anEvent()); // so that both are remembered
-
-    database.run("SELECT pg_drop_replication_slot('%s')".formatted(Shards.name(2, shard)));
-    Event.write(database.admin(), anEvent().withPayload("7"));
-
-    assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("7");
+    
   }
 
   @Test
-  void should_emit_a_row_because_every_shard_would_send_a_message() throws SQLException {
-    database.declareMessages();
-
-    Event.call(database.admin(), "outbox_emit", anEvent().withPayload("7"));
-
-    assertThat(Shards.payloads(database, 2)).containsExactly("7");
-    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
-  }
-
-  @Test
-  void should_send_kept_rows_once_when_all_shards_are_there_again() throws Exception {
-    database.run("DROP PUBLICATION outbox_2_1");
-    for (String aggregate : List.of("a", "b", "c", "d")) {
-      Event.write(database.admin(), anEvent().withAggregateId(aggregate));
-    }
-    assertThat(database.texts("SELECT 1 FROM outbox")).hasSize(4);
-    assertThatThrownBy(() -> database.run("SELECT outbox_resend(false, shards => 2)"))
-        .hasMessageContaining(
-            "no row was sent, because publication \"outbox_2_1\" does not exist in database");
-
-    database.dropSlot(); // one can't read what is older than its publication
-    Shards.make(database, 2);
-    assertThat(database.texts("SELECT outbox_resend(false, shards => 2)")).containsExactly("4");
-
-    assertThat(Shards.payloads(database, 2)).hasSize(4);
-    assertThat(database.texts("SELECT 1 FROM outbox")).isEmpty();
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1})
-  void should_mark_rows_only_when_every_shard_has_confirmed_them(int slowest) throws Exception {
-    Event.call(
-        database.admin(),
-        "outbox_append",
-        anEvent().withAggregateId("a"),
-        anEvent().withAggregateId("b"),
-        anEvent().withAggregateId("c"));
-    String quick = Shards.name(2, 1 - slowest);
-    String slow = Shards.name(2, slowest);
-    assertThat(database.texts(MARK)).containsExactly("0"); // notes
-
-    DecodedInserts.next(database.admin(), quick, quick);
-    assertThat(database.texts(MARK)).containsExactly("0");
-    DecodedInserts.next(database.admin(), slow, slow);
-
-    assertThat(database.texts(MARK)).containsExactly("3");
-  }
-
-  @Test
-  void should_mark_as_a_housekeeper_who_may_do_no_more() throws Exception {
-    anEvent().callOne(database.admin(), "outbox_append");
-    try (Connection housekeeper = database.connectAs("outbox_housekeeper")) {
-      Sql.run(housekeeper, MARK);
-      Shards.next(database, 2);
-      assertThat(Sql.texts(housekeeper, MARK)).containsExactly("1");
-    }
-  }
-
-  /** The rows of that time may be missing from one shard. */
-  @Test
-  void should_mark_no_row_that_is_older_than_a_slot_which_was_made_again() throws Exception {
-    anEvent().callOne(database.admin(), "outbox_append");
+  void should_read_only_its_own_rows_from_the_table_when_one_slot_is_lost() throws Exception {
+    database.run("SELECT outbox_write('order', n::text, 'Placed', to_jsonb(n)) FROM generate_series(1, 20) AS n");
+    List<List<Map<String, String>>> shards = Shards.next(database, 2);
     database.run("SELECT pg_drop_replication_slot('outbox_2_1')");
-    Shards.make(database, 2);
 
-    for (int call = 0; call < 3; call++) {
-      assertThat(database.texts(MARK)).containsExactly("0");
-      Shards.next(database, 2);
-    }
-    assertThat(database.texts("SELECT outbox_resend(true, shards => 2)")).containsExactly("1");
+    assertThat(CdcRelay.deliverFromTable(database.admin(), "outbox_2_1", "outbox"))
+        .isNotEmpty()
+        .isEqualTo(shards.get(1).stream().map(row -> row.get("payload")).toList());
+    assertThat(database.texts("SELECT id FROM outbox")).hasSameSizeAs(shards.get(0)).isNotEmpty();
+
+    CdcRelay.settle(database.admin(), "outbox_2_0", "public.outbox", shards.get(0));
+    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
   }
 
   @Test
@@ -205,7 +132,6 @@ class ShardedOutboxIT {
         anEvent().withAggregateId("b"),
         anEvent().withAggregateId("c"));
 
-    assertThat(database.texts("SELECT 1 FROM \"My Schema\".\"it's \"\"one\"\"\"")).isEmpty();
     int delivered = 0;
     for (String suffix : List.of("_2_0", "_2_1")) {
       String quoted = '"' + (publication + suffix).replace("\"", "\"\"") + '"';

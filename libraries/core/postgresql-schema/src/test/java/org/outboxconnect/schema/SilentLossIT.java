@@ -27,7 +27,6 @@ class SilentLossIT {
   @BeforeAll
   static void create() throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
-    database.declareMessages();
     database.run(
         "CREATE FUNCTION eat() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
         "CREATE FUNCTION change() RETURNS trigger LANGUAGE plpgsql AS"
@@ -47,7 +46,6 @@ class SilentLossIT {
   @ParameterizedTest(name = "{0}: {1} {2}")
   @CsvSource({
     "outbox_write, BEFORE INSERT, eat",
-    "outbox_write, BEFORE DELETE, eat",
     "outbox_append, BEFORE INSERT, eat"
   })
   void should_refuse_events_when_a_trigger_takes_them_away(
@@ -59,19 +57,18 @@ class SilentLossIT {
     assertThatThrownBy(() -> anEvent().callOne(database.admin(), function))
         .hasMessageContainingAll("public.outbox was given 1 events", "Hint: Look for a trigger");
     assertThatThrownBy(() -> Event.call(database.admin(), function, anEvent(), anEvent()))
-        .hasMessageContaining("was given 2 events, but only 0");
+        .hasMessageContaining("events, but only 0");
     assertThat(database.texts("SELECT 1 FROM outbox")).isEmpty();
   }
 
-  /**
-   * The relay takes the event from the insert, so nothing is lost when the row lives on elsewhere.
-   */
+  /** Settling finds a row by its position and ID, and not by its address. */
   @Test
   void should_leave_no_row_behind_when_a_trigger_has_given_it_a_new_version() throws SQLException {
     database.run(
         "CREATE TRIGGER meddler AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION change()");
 
     Event.call(database.admin(), "outbox_write", anEvent(), anEvent());
+    CdcRelay.deliver(database.admin());
 
     assertThat(database.texts("SELECT 1 FROM outbox")).isEmpty();
   }
@@ -110,18 +107,16 @@ class SilentLossIT {
           "RESET outbox.publication_name",
           "DROP PUBLICATION filtered",
           "SELECT outbox_create('public', 'outbox', 'outbox', 'outbox')");
-      database.declareMessages();
     }
   }
 
   @Test
-  void should_emit_a_row_when_a_constraint_needs_columns_that_a_message_lacks()
+  void should_apply_a_constraint_on_a_column_of_the_service()
       throws SQLException {
     database.run(
         "SELECT outbox_create('public', 'own')",
         "ALTER TABLE own ADD tenant text DEFAULT 'b' CONSTRAINT tenant_known CHECK (tenant = 'a')",
-        "ALTER PUBLICATION outbox ADD TABLE own",
-        "SELECT outbox_set_relay('unknown', true, 'own')");
+        "ALTER PUBLICATION outbox ADD TABLE own");
 
     assertThatThrownBy(() -> anEvent().callOne(database.admin(), "own_emit"))
         .hasMessageContaining("violates check constraint \"tenant_known\"");

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.outboxconnect.schema.internal.SchemaFiles;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** An empty database of its own for one test. Roles and the name of the slot are the server's. */
@@ -19,8 +20,12 @@ final class TestDatabase implements AutoCloseable {
 
   /** The template is either PostgreSQL's empty one, or is created with the outbox migrations. */
   private TestDatabase(int major, String template) throws SQLException {
+    this(major, template, SchemaScripts.OUTBOX::apply);
+  }
+
+  private TestDatabase(int major, String template, PostgresServer.Setup setup) throws SQLException {
     server = SharedPostgres.of(major);
-    server.createDatabase(name, template, SchemaScripts.OUTBOX::apply);
+    server.createDatabase(name, template, setup);
     admin = connect();
   }
 
@@ -30,6 +35,18 @@ final class TestDatabase implements AutoCloseable {
 
   static TestDatabase withOutbox(int major) throws SQLException {
     return new TestDatabase(major, "migrated");
+  }
+
+  /** A database with the first outbox migrations. */
+  static TestDatabase atVersion(int major, int version) throws SQLException {
+    return new TestDatabase(
+        major,
+        "version_" + version,
+        connection -> {
+          for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, version)) {
+            Sql.run(connection, script.text());
+          }
+        });
   }
 
   static TestDatabase withOutboxAndSlot(int major) throws SQLException {
@@ -80,22 +97,30 @@ final class TestDatabase implements AutoCloseable {
     return Sql.texts(admin, query);
   }
 
-  /** Makes {@code outbox_emit} write logical decoding messages instead of transient rows. */
-  void declareMessages() throws SQLException {
-    run("SELECT outbox_set_relay('unknown', messages => true)");
+  /** Upgrades from a version as {@code outboxctl install} does, which converts the slots at V36. */
+  void upgrade(int version) throws SQLException {
+    List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();
+    for (int next = version + 1; next <= scripts.size(); next++) {
+      if (next == 37) {
+        run(SchemaFiles.read("upgrade/convert.sql").strip().split("(?m)(?<=^\\$function\\$;)$"));
+      }
+      run(scripts.get(next - 1).text());
+    }
+  }
+
+  /** Creates the roles, publication and slot of a schema that is too old for 3_slot.sql. */
+  void administerOldVersion() throws SQLException {
+    run(
+        SchemaScripts.ADMIN.scripts().get(0).text(),
+        SchemaScripts.ADMIN.scripts().get(1).text(),
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        "SELECT outbox_slot_made()");
   }
 
   /** Makes the next test start as if the database were new. */
   void emptyTableAndSlot() throws SQLException {
     run("TRUNCATE outbox");
     DecodedInserts.next(admin);
-  }
-
-  /** Has the effect of repair_slot.sql after the publication was recreated, without psql. */
-  void repairSlot() throws SQLException {
-    run(
-        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())",
-        "SELECT outbox_end_repair('outbox', 'outbox')");
   }
 
   /** Drops all slots of this database. */

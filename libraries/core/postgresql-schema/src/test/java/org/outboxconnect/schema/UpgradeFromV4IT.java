@@ -27,7 +27,7 @@ class UpgradeFromV4IT {
       SELECT concat_ws(' ', relname, relkind, relowner::regrole, ARRAY(SELECT unnest(relacl)::text ORDER BY 1))
       FROM pg_class WHERE relnamespace = 'public'::regnamespace
       UNION ALL SELECT published::text FROM pg_publication_tables AS published
-      UNION ALL SELECT concat_ws(' ', outbox_table, relay, messages, problem, possible_gap) FROM outbox_status
+      UNION ALL SELECT concat_ws(' ', outbox_table, relay, problem, possible_gap) FROM outbox_status
       """;
 
   private TestDatabase database;
@@ -46,9 +46,8 @@ class UpgradeFromV4IT {
     }
     database = TestDatabase.empty(major);
     migrate(0, 4);
-    SchemaScripts.ADMIN.apply(database.admin());
-
-    migrate(4, SchemaScripts.OUTBOX.scripts().size());
+    database.administerOldVersion();
+    database.upgrade(4);
     SchemaScripts.ADMIN.apply(database.admin());
 
     assertThat(database.texts(CATALOG)).containsExactlyInAnyOrderElementsOf(fresh);
@@ -103,8 +102,7 @@ class UpgradeFromV4IT {
         "SET ROLE v4_migrator");
     migrate(0, 4);
     database.run("RESET ROLE");
-    SchemaScripts.ADMIN.apply(database.admin());
-
+    SchemaScripts.ROLES.apply(database.admin());
     database.run("SET ROLE v4_migrator");
     migrate(4, MIGRATIONS.size());
     database.run("RESET ROLE");
@@ -114,10 +112,10 @@ class UpgradeFromV4IT {
       Event.numbered(writer, "outbox_write", 1);
       Event.numbered(writer, "outbox_emit", 2);
       Event.numbered(writer, "outbox_append", 3);
-      Sql.run(housekeeper, "SELECT outbox_mark_published()");
-      database.run("CREATE TEMPORARY TABLE flush_wal ()");
-      assertThat(Shards.payloads(database, 1)).containsExactly("1", "2", "3");
-      assertThat(Sql.texts(housekeeper, "SELECT outbox_mark_published()")).containsExactly("1");
+      assertThat(Sql.texts(housekeeper, "SELECT outbox_mark_published()")).containsExactly("0");
+
+      database.run("SELECT outbox_set_relay('cdc')");
+      assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
       assertThat(Sql.texts(housekeeper, "SELECT outbox_cleanup('0')")).containsExactly("1");
     }
     assertThat(database.texts("SELECT id FROM outbox")).isEmpty();

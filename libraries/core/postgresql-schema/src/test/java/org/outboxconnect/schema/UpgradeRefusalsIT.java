@@ -1,0 +1,128 @@
+package org.outboxconnect.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.postgresql.util.PSQLException;
+
+/** V36 and V37 refuse before their first change, and the remedy in each hint works. */
+@Tag("extended")
+class UpgradeRefusalsIT {
+
+  private static final int BEFORE = 35;
+  private static final String OBSTACLE = "outbox_upgrade_obstacle";
+  private static final String CDC = "SELECT outbox_set_relay('cdc');";
+
+  @AutoClose private TestDatabase database;
+
+  static Stream<Arguments> obstacles() {
+    String archive = "CREATE TABLE archive (LIKE outbox);";
+    String keepConstraints = "SET outbox.keep_constraints = on";
+    return Stream.of(
+        arguments(
+            "trigger",
+            archive
+                + "CREATE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.*; RETURN NULL; END';"
+                + "CREATE TRIGGER keep_copy AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION copy_row()",
+            "DROP TABLE archive; CREATE TABLE archive (id uuid);"
+ + "CREATE OR REPLACE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.id; RETURN NULL; END'"),
+        
+        arguments("own_key", CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)", "DROP INDEX own_key"),
+        arguments("own_key", CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)", keepConstraints),
+        arguments(
+            "of_order",
+            CDC + "CREATE TABLE orders (id text PRIMARY KEY); INSERT INTO orders VALUES ('42');"
+                + "ALTER TABLE outbox ADD CONSTRAINT of_order FOREIGN KEY (aggregate_id) REFERENCES orders",
+            keepConstraints),
+        arguments(
+            "daily",
+            "SELECT outbox_create_partitioned('public', 'daily', 0); SELECT outbox_set_relay('cdc', true, 'daily')",
+            "SELECT outbox_create_partitions('daily')"));
+  }
+
+  @ParameterizedTest(name = "{0}: {2}")
+  @MethodSource("obstacles")
+  void should_not_add_the_column_until_the_obstacle_is_gone(String name, String obstacle, String remedy) throws SQLException {
+    database = TestDatabase.atVersion(18, BEFORE);
+    database.run(obstacle);
+
+    assertThat(refusal(36, OBSTACLE)).contains(name);
+
+    database.run(remedy, migration(36));
+    try (Connection writer = database.connect()) {
+      Event.numbered(writer, "outbox_write", 1);
+    }
+  }
+
+  @Test
+  void should_not_add_the_column_until_a_subscriber_has_it() throws SQLException {
+    database = TestDatabase.atVersion(18, BEFORE);
+    database.run(
+        "CREATE PUBLICATION reporting FOR ALL TABLES",
+        "SELECT pg_create_logical_replication_slot('reporting', 'pgoutput')");
+
+    assertThat(refusal(36, OBSTACLE)).contains("\"reporting\"");
+
+    database.run("SET outbox.subscribers_ready = on", migration(36));
+  }
+
+  @ParameterizedTest
+  @PostgresVersions
+  void should_convert_fallback_rows_when_there_is_no_slot(int major) throws SQLException {
+    database = TestDatabase.atVersion(major, BEFORE);
+    database.run(CDC);
+    Event.numbered(database.admin(), "outbox_write", 1);
+    Event.numbered(database.admin(), "outbox_append", 2);
+    Event.numbered(database.admin(), "outbox_emit", 3);
+    assertThat(database.texts("SELECT id FROM outbox_fallback")).hasSize(2);
+
+    database.run(migration(36), migration(37));
+    SchemaScripts.ADMIN.apply(database.admin());
+
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
+    assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NOT NULL")).containsExactly("2");
+    assertThat(database.texts("SELECT payload FROM outbox")).hasSize(1);
+  }
+
+  @Test
+  void should_not_drop_the_former_objects_while_an_event_exists_only_in_the_slot() throws SQLException {
+    database = TestDatabase.atVersion(18, BEFORE);
+    database.run(
+        CDC,
+        "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        migration(36));
+    Event.numbered(database.admin(), "outbox_write", 1);
+    assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
+
+    assertThat(refusal(37, "outbox_needs_conversion")).contains("outboxctl install");
+
+    
+    database.upgrade(36);
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
+  }
+
+  /** Checks that the migration changes nothing, and returns its message and hint. */
+  private String refusal(int version, String constraint) throws SQLException {
+    Catalog before = Catalog.of(database);
+    PSQLException refusal = catchThrowableOfType(PSQLException.class, () -> database.run(migration(version)));
+    assertThat((Throwable) refusal).hasFieldOrPropertyWithValue("SQLState", "55000").hasMessageContaining("Hint: ");
+    assertThat(refusal.getServerErrorMessage().getConstraint()).isEqualTo(constraint);
+    assertThat(Catalog.of(database).differences(before)).isEmpty();
+    return refusal.getMessage();
+  }
+
+  private static String migration(int version) {
+    return SchemaScripts.OUTBOX.scripts().get(version - 1).text();
+  }
+}
