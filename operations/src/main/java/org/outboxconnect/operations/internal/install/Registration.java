@@ -25,6 +25,13 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
  */
 public final class Registration {
 
+  private static final String UNOWNED =
+      """
+      SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM outbox_registry JOIN pg_class ON oid = outbox_table
+      JOIN pg_attribute ON attrelid = outbox_table AND attname = 'position' AND attidentity <> ''
+      WHERE relowner <> (SELECT relowner FROM pg_class WHERE oid = 'outbox_registry'::regclass) ORDER BY 1
+      """;
+
   private static final String DETACH =
       """
       DELETE FROM outbox_slots WHERE slot_name IN (%2$s);
@@ -57,6 +64,14 @@ public final class Registration {
       plan.sql(
           "Give the outbox's tables and functions the same owner again",
           Sql.files(Registry.home(database) + ".outbox", OutboxSetup.ROLES));
+    }
+    if (!Registry.isConverted(database)) {
+      // V36 must alter every outbox, and refuses one that belongs to another role.
+      for (String table : database.query(UNOWNED, row -> row.getString(1))) {
+        plan.sql(
+            "Give %s the owner of the installation".formatted(table),
+            Sql.files(table, OutboxSetup.ROLES));
+      }
     }
   }
 

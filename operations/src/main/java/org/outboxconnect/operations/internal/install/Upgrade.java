@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.install;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -26,6 +28,7 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.internal.MigrationRefusal;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Plans the migrations of an outbox, with the <i>conversion</i> that V37 needs. Before that version,
@@ -49,6 +52,9 @@ final class Upgrade {
         SELECT FROM pg_publication AS publication
         WHERE pubname = %s || substr(slot_name, %d) AND age(publication.xmin) > age(catalog_xmin))
       """;
+
+  private static final Pattern SETTING =
+      Pattern.compile("outbox\\.(keep_constraints|subscribers_ready)=\\w+");
 
   private static final String HAS_BEEN_READ =
       "(active OR slot_name IN (SELECT slot_name FROM pg_stat_replication_slots WHERE total_txns > 0))";
@@ -94,6 +100,7 @@ final class Upgrade {
    * @param isScript whether the plan is only printed, so that no connector can be stopped
    */
   void plan(ConnectorOptions options, boolean isScript) throws SQLException {
+    passSettings();
     for (Outbox outbox : outboxes) {
       if (outbox.usesSlot()) {
         findStopped(outbox, isScript ? List.of() : readers(outbox, options), isScript);
@@ -103,6 +110,23 @@ final class Upgrade {
       planWithConversion();
     } else if (!migrations.isCurrent()) {
       migrations.planMigrations(plan, followUp, this::migrateWithoutSlots);
+    }
+  }
+
+  /**
+   * Gives the migrations' connections the settings with which the user accepts an obstacle. The
+   * tools otherwise ignore {@code PGOPTIONS}.
+   */
+  private void passSettings() throws SQLException {
+    String given =
+        SETTING
+            .matcher(context.terminal().environment().getOrDefault("PGOPTIONS", ""))
+            .results()
+            .map(setting -> " -c " + setting.group())
+            .collect(Collectors.joining());
+    if (!given.isEmpty()) {
+      PGSimpleDataSource source = database.dataSource().unwrap(PGSimpleDataSource.class);
+      source.setOptions(requireNonNullElse(source.getOptions(), "") + given);
     }
   }
 

@@ -57,12 +57,15 @@ class InstallDatabaseIT {
     administerReleased(shop, "outbox");
   }
 
+  /** Creates what the releases' administration scripts did, with the table's name for the slot. */
   static void administerReleased(Installation shop, String table) throws SQLException {
-    try (Connection connection = shop.dataSource().getConnection();
-        Statement statement = connection.createStatement()) {
-      statement.execute("SET outbox.table_name = " + Sql.literal(table));
-      SchemaScripts.ADMIN.apply(connection);
-    }
+    shop.run(Sql.files(table, OutboxSetup.ROLES).toArray(String[]::new));
+    boolean hasHeartbeat = shop.texts("SELECT to_regclass('outbox_heartbeat')").get(0) != null;
+    shop.run(
+        "CREATE PUBLICATION %1$s FOR TABLE %1$s (id, aggregate_type, aggregate_id, event_type, payload, headers)%2$s WITH (publish = 'insert', publish_via_partition_root = true)"
+            .formatted(table, hasHeartbeat ? ", outbox_heartbeat" : ""),
+        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(table),
+        "SELECT outbox_slot_made('%1$s', '%1$s', false)".formatted(table));
   }
 
   static void apply(Installation shop, List<SchemaScripts.Script> scripts) throws SQLException {

@@ -34,9 +34,7 @@ class InterruptedUpgradeIT {
   @BeforeEach
   void installFirstRelease() throws SQLException {
     flyway().target("4").load().migrate();
-    try (Connection connection = shop.dataSource().getConnection()) {
-      SchemaScripts.ADMIN.apply(connection);
-    }
+    InstallDatabaseIT.administerReleased(shop, "outbox");
   }
 
   @Test

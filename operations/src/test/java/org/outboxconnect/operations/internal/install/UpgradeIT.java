@@ -83,11 +83,24 @@ class UpgradeIT {
     InstallDatabaseIT.administerReleased(shop, "second");
     shop.write(1, 2);
     shop.run("SELECT second_write('order', 'a', 'Placed', '3')", "DROP PUBLICATION outbox");
+    shop.run("ALTER TABLE second OWNER TO CURRENT_USER");
 
     shop.ctl().withoutConnect().run("install", "--yes").exits(0);
 
     assertThat(shop.texts("SELECT concat(pending_rows, problem) FROM outbox_status ORDER BY 1"))
         .containsExactly("1", "2");
+  }
+
+  @Test
+  void should_keep_the_slot_when_an_obstacle_stops_it_until_that_is_accepted() throws Exception {
+    shop.run("CREATE UNIQUE INDEX once ON outbox (aggregate_id)");
+    Ctl alone = shop.ctl().withoutConnect();
+
+    assertThat(alone.run("install", "--yes").exits(1).err())
+        .contains("index public.once", "outbox.keep_constraints");
+    assertThat(shop.texts("SELECT outbox_relay_obstacle()")).containsOnlyNulls();
+
+    alone.with("PGOPTIONS", "-c outbox.keep_constraints=on").run("install", "--yes").exits(0);
   }
 
   @Test

@@ -61,7 +61,7 @@ class DropSlotIT {
     String role = shop.name() + "_orm";
     shop.run(
         "CREATE ROLE %1$s LOGIN; GRANT INSERT, DELETE ON outbox TO %1$s".formatted(role),
-        "INSERT INTO outbox (aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', 'a', 'Placed', '1'); DELETE FROM outbox"
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), '%s', 'a', 'Placed', '1'); DELETE FROM outbox"
             .formatted(shop.name()));
 
     assertThat(ctl().run("drop-slot", "--yes").exits(1).err())
