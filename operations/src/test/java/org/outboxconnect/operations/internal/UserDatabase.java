@@ -54,6 +54,7 @@ public record UserDatabase(PostgresServer server, String name) {
   public void run(String... statements) throws SQLException {
     try (Connection connection = dataSource().getConnection();
         Statement statement = connection.createStatement()) {
+      statement.setEscapeProcessing(false);
       for (String sql : statements) {
         statement.execute(sql);
       }

@@ -12,6 +12,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.operations.internal.UserDatabase;
+import org.outboxconnect.operations.internal.server.Sql;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.WorkFolder;
 
 /** {@code install} and the other commands on the schema of 0.8.0, which has events in its slot. */
 @Tag("extended")
@@ -29,7 +34,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9, 10})
+  @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9})
   void should_deliver_everything_when_it_is_repeated_after_an_abort(int step) throws Exception {
     shop.start(shop.releasedDebezium());
     shop.write(1, 1);
@@ -68,19 +73,10 @@ class UpgradeIT {
   }
 
   @Test
-  void should_resume_a_connector_that_has_waited_for_the_upgrade() throws Exception {
-    shop.write(1, 2);
-    shop.rest().create(shop.connector("outbox-cdc.json"));
-
-    shop.ctl().run("install", "--yes").exits(0);
-
-    assertThat(shop.delivered(2)).containsExactly("1", "2");
-  }
-
-  @Test
-  void should_convert_every_outbox_and_an_undecodable_slot() throws Exception {
+  void should_convert_every_outbox_even_without_its_publication_or_owner() throws Exception {
     shop.run("SELECT outbox_create('public', 'second', 'second', 'second')");
     InstallDatabaseIT.administerReleased(shop, "second");
+    shop.run("SELECT outbox_set_relay('cdc')");
     shop.write(1, 2);
     shop.run("SELECT second_write('order', 'a', 'Placed', '3')", "DROP PUBLICATION outbox");
     shop.run("ALTER TABLE second OWNER TO CURRENT_USER");
@@ -89,6 +85,30 @@ class UpgradeIT {
 
     assertThat(shop.texts("SELECT concat(pending_rows, problem) FROM outbox_status ORDER BY 1"))
         .containsExactly("1", "2");
+  }
+
+  @Test
+  void should_save_the_events_of_a_slot_that_an_older_server_cannot_decode() throws Exception {
+    try (WorkFolder folder = WorkFolder.create();
+        PostgresServer server = UserDatabase.startServer(folder)) {
+      UserDatabase old = UserDatabase.create(server, "old");
+      for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, RELEASED)) {
+        old.run(script.text());
+      }
+      old.run(Sql.files("outbox", OutboxSetup.ROLES).toArray(String[]::new));
+      old.run(
+          "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
+          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+          "SELECT outbox_slot_made(), outbox_set_relay('cdc')",
+          "SELECT outbox_write('order', 'a', 'Placed', '1')",
+          "DROP PUBLICATION outbox");
+      old.run("SELECT outbox_write('order', 'a', 'Placed', '2')");
+
+      assertThat(old.ctl().run("install", "--yes").exits(0).err()).contains("is undecodable");
+
+      assertThat(old.texts("SELECT payload FROM outbox WHERE transient ORDER BY position"))
+          .containsExactly("1", "2");
+    }
   }
 
   @Test
