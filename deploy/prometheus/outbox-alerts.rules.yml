@@ -191,7 +191,9 @@ groups:
           description: 'No event is lost, and a running connector delivers from the table meanwhile. It creates a new slot by itself. If this lasts, run outboxctl install.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotLost
-        expr: subject:outbox_finding_severity:held{finding="slot_lost"} == 3
+        expr: |-
+          max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="lost"}) == 1
+            unless ignoring (outbox_slot_wal_status, finding) subject:outbox_finding_severity:held{finding="slot_lost"} == 2
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'

@@ -9,7 +9,7 @@ tests:
       - {series: 'outbox_monitor_build_info{instance="a"}', values: 1+0x11 stale}
       - {series: 'outbox_monitor_up{server="main",instance="a"}', values: 1+0x11 stale}
       - {series: 'outbox_finding_severity{server="main",finding="oldest_unpublished_too_old",schema="public",table="outbox",instance="a"}', values: 2+0x11 stale}
-      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="outbox",instance="a"}', values: 3+0x11 stale}
+      - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="lost",instance="a"}', values: 1+0x11 stale}
       - {series: 'outbox_connector_state{connect_cluster="main",connector="outbox",outbox_connector_state="running"}', values: 1+0x11 stale}
       - {series: 'outbox_monitor_build_info{instance="b"}', values: _x14 1+0x9}
       - {series: 'outbox_monitor_up{server="main",instance="b"}', values: _x14 0 1+0x9}
@@ -38,7 +38,7 @@ tests:
       - {series: 'outbox_monitor_build_info', values: 1 1 stale 1}
       - {series: 'outbox_monitor_up{server="main"}', values: 1 1 stale 1}
       - {series: 'outbox_finding_severity{server="main",finding="oldest_unpublished_too_old",schema="public",table="outbox"}', values: 2 stale}
-      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="outbox"}', values: 3 stale}
+      - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="lost"}', values: 1 stale}
     promql_expr_test:
       - {eval_time: 1m, expr: *firing, exp_samples: []}
       - {eval_time: 2m, expr: *firing, exp_samples: []}
@@ -69,7 +69,7 @@ tests:
       - {series: 'outbox_monitor_build_info', values: 1 stale}
       - {series: 'outbox_monitor_up{server="main"}', values: 1 stale}
       - {series: 'outbox_finding_severity{server="main",finding="oldest_unpublished_too_old",schema="public",table="outbox"}', values: 2 stale}
-      - {series: 'outbox_finding_severity{server="main",finding="slot_lost",slot="outbox"}', values: 3 stale}
+      - {series: 'outbox_slot_wal_status{server="main",slot="outbox",outbox_slot_wal_status="lost"}', values: 1 stale}
     promql_expr_test:
       - eval_time: 59m
         expr: *firing
