@@ -8432,9 +8432,9 @@ COMMENT ON FUNCTION outbox_open_writers(regclass) IS 'Private: the open transact
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds the columns "position" and "transient" to the column lists with which the registered publications publish an outbox.
--- The CDC relay needs them to settle a row. admin/2_publication.sql calls this function. A table is dropped from a
--- publication and added again in one transaction, so the slot misses no row.
+-- Adds the columns that the CDC relay needs to the column lists with which the registered publications publish an outbox.
+-- admin/2_publication.sql calls this function. A table is dropped from a publication and added again in one transaction,
+-- so the slot misses no row.
 --
 -- PostgreSQL 14 has no column lists. There, the names prattrs and prqual resolve to the subquery postgres_14.
 CREATE FUNCTION outbox_complete_publication(outbox regclass) RETURNS void
@@ -8449,7 +8449,8 @@ BEGIN
       SELECT publication_name, string_agg(quote_ident(attname), ', ' ORDER BY attnum), min(pg_get_expr(prqual, prrelid))
       FROM outbox_home.outbox_shards JOIN pg_publication AS p ON pubname = publication_name
       JOIN pg_publication_rel ON prpubid = p.oid AND prrelid = outbox
-      JOIN pg_attribute ON attrelid = outbox AND (attnum = ANY (prattrs::smallint[]) OR attname IN ('position', 'transient'))
+      JOIN pg_attribute ON attrelid = outbox AND (attnum = ANY (prattrs::smallint[]) OR attname IN (
+        'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'position', 'transient'))
       WHERE outbox_table = outbox
       GROUP BY publication_name HAVING bool_or(attnum <> ALL (prattrs::smallint[]))) AS listed (name, columns, filter)
   LOOP

@@ -121,18 +121,18 @@ class AdminFilesIT {
   }
 
   @Test
-  void should_keep_the_columns_of_an_adapted_publication_and_add_those_for_settling() throws Exception {
+  void should_keep_the_columns_of_an_adapted_publication_and_add_the_missing_ones() throws Exception {
     database.run(
         "CREATE PUBLICATION outbox FOR TABLE outbox%s WITH (publish = 'insert')"
             .formatted(
                 major >= 15
-                    ? " (id, aggregate_type, aggregate_id, event_type, payload, headers, created_at)"
+                    ? " (id, aggregate_type, aggregate_id, event_type, payload, created_at)"
                     : ""));
 
     SchemaScripts.ADMIN.apply(database.admin());
 
     Event.write(database.admin(), anEvent());
-    assertThat(DecodedInserts.next(database.admin()).get(0)).containsKeys("created_at", "position", "transient").hasSize(major >= 15 ? 9 : 10);
+    assertThat(DecodedInserts.next(database.admin()).get(0)).containsKeys("created_at", "headers", "position", "transient").hasSize(major >= 15 ? 9 : 10);
   }
 
   @Test
