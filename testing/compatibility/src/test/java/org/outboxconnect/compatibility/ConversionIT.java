@@ -125,7 +125,7 @@ class ConversionIT {
     writeToAll();
     dropSlots();
     writeToAll();
-    pipeline.databases.runReleased("recover --yes --no-connector");
+    pipeline.databases.createReleasedSlots();
     assertThat(admin.column("SELECT DISTINCT position < 0 FROM outbox_fallback"))
         .as("whether the fallback rows are restored copies")
         .containsExactlyInAnyOrder("t", "f");
