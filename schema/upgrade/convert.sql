@@ -243,7 +243,7 @@ BEGIN
     bounded AS (
       SELECT id, position, retained, rank, least(
         min(rank) FILTER (WHERE first_position IS NOT NULL) OVER (ORDER BY first_position DESC),
-        min(rank) FILTER (WHERE first_position IS NULL) OVER (PARTITION BY aggregate_id ORDER BY CASE WHEN rank IS NULL THEN created_at ELSE written_at END DESC),
+        min(rank) FILTER (WHERE first_position IS NULL) OVER (PARTITION BY aggregate_id ORDER BY coalesce(written_at, created_at) DESC),
         CASE WHEN position <= $3 THEN (SELECT min(rank) FROM placed WHERE source = 'slot') END) AS before
       FROM placed),
     ordered AS (

@@ -139,7 +139,7 @@ spill:
   # Further options, such as --wait=30s.
   extraArgs: []
   # A run that hangs would otherwise block all later runs.
-  activeDeadlineSeconds: 600
+  activeDeadlineSeconds: 1800
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}

@@ -65,8 +65,8 @@ class ConversionIT {
     runRelease(release);
     List<Event> streamed = events();
     StoredConnectors connectors = pipeline.relays.shutDown();
-    leaveRestoredCopiesAndFallbackRows();
     leaveSpilledEvents();
+    leaveRestoredCopiesAndFallbackRows();
     Event reused = leaveCopiedEventsInTheSlots();
     pipeline.writers.startLoad();
     pipeline.writers.awaitProgress();
@@ -84,7 +84,10 @@ class ConversionIT {
           }
         });
     writeToAll();
-    assertThat(pipeline.topics.undelivered(events())).hasSize(events().size() - streamed.size());
+    List<Event> written = events();
+    assertThat(pipeline.topics.undelivered(written).size())
+        .as("backlog for the current plugin")
+        .isEqualTo(written.size() - streamed.size());
     pipeline.relays.restartOn(Worker.current(), connectors);
     pipeline.awaitFlow();
     pipeline.writers.stopLoad();

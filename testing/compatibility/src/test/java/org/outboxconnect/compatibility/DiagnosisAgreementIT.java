@@ -1,5 +1,8 @@
 package org.outboxconnect.compatibility;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import static java.util.Objects.requireNonNullElse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
@@ -42,14 +45,8 @@ class DiagnosisAgreementIT {
 
   private static LiveMonitor releasedMonitor;
 
-  private Scene scene;
-
-  private record Commands(ToolOutput status, ToolOutput doctor) {
-
-    Outputs with(LiveMonitor.Run monitor) throws Exception {
-      return new Outputs(ToolOutput.of(monitor), status, doctor);
-    }
-  }
+  /** The released facts that the changelog lists as removed. */
+  private static final Pattern REMOVED = Pattern.compile("\\.schema_version=");
 
   /** The outputs of one version of the three tools. */
   private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {
@@ -75,59 +72,70 @@ class DiagnosisAgreementIT {
     }
   }
 
-  @BeforeEach
-  void createScene(@TempDir Path folder) throws Exception {
-    scene = new Scene(server, folder);
-  }
-
-  @AfterEach
-  void clearScene() throws Exception {
-    scene.clear();
-  }
-
   @ParameterizedTest(name = "{0}")
   @MethodSource("org.outboxconnect.compatibility.Situations#all")
-  void should_agree_and_keep_the_released_output_when_in_a_situation(Situation situation)
+  void should_agree_and_keep_the_released_output_when_in_a_situation(
+      Situation situation, @TempDir Path releasedFolder, @TempDir Path currentFolder)
       throws Exception {
-    for (Situation.Step step : situation.steps) {
-      step.apply(scene);
+    Outputs earlier =
+        observe(
+            situation,
+            new Scene(server, releasedFolder, Scene.Schema.RELEASED),
+            RELEASE.outboxctlJar(),
+            releasedMonitor,
+            outputs -> checkReleasedFinding(situation, outputs));
+
+    observe(
+        situation,
+        new Scene(server, currentFolder, Scene.Schema.CURRENT),
+        Current.outboxctlJar(),
+        LiveMonitor.current(),
+        today ->
+            assertSoftly(
+                softly -> {
+                  checkAgreement(softly, situation, today);
+                  checkCompatibility(softly, situation, earlier, today);
+                }));
+  }
+
+  /** Stages the situation, and returns the first outputs that pass the check. */
+  private static Outputs observe(
+      Situation situation, Scene scene, Path outboxctlJar, LiveMonitor monitor, Consumer<Outputs> check)
+      throws Exception {
+    try {
+      for (Situation.Step step : situation.steps) {
+        step.apply(scene);
+      }
+      Outboxctl outboxctl = new Outboxctl(outboxctlJar, scene.environment());
+      ToolOutput status = ToolOutput.of(outboxctl, "status");
+      ToolOutput doctor = ToolOutput.of(outboxctl, "doctor");
+      AtomicReference<Outputs> outputs = new AtomicReference<>();
+      try (LiveMonitor.Run run =
+          monitor.start(scene.monitorConfiguration(FreePorts.next(), situation.thresholds))) {
+        // The monitor needs several polls for a trend.
+        await()
+            .pollInterval(POLL.multipliedBy(4))
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> {
+                  situation.meanwhile.apply(scene);
+                  assertThat(run.polls()).as("polls").isGreaterThan(1);
+                  outputs.set(new Outputs(ToolOutput.of(run), status, doctor));
+                  check.accept(outputs.get());
+                });
+      }
+      return outputs.get();
+    } finally {
+      scene.clear();
     }
-    Commands before = run(RELEASE.outboxctlJar());
-    Commands now = run(Current.outboxctlJar());
+  }
 
-    // The monitors start last, because the commands cause WAL that only one of them might see.
-    try (LiveMonitor.Run released = start(releasedMonitor, situation);
-        LiveMonitor.Run current = start(LiveMonitor.current(), situation)) {
-      // They poll independently, and need several polls for a trend.
-      await()
-          .pollInterval(POLL.multipliedBy(4))
-          .atMost(PATIENCE)
-          .untilAsserted(
-              () -> {
-                situation.meanwhile.apply(scene);
-                assertThat(Math.min(released.polls(), current.polls()))
-                    .as("polls")
-                    .isGreaterThan(1);
-                check(situation, before.with(released), now.with(current));
-              });
+  private static void checkReleasedFinding(Situation situation, Outputs earlier) {
+    if (situation.kind != null) {
+      assertThat(finds(earlier.monitor, situation.kind))
+          .as("%s: the released monitor finds it, in %s", situation, earlier.monitor.text())
+          .isEqualTo(!situation.isNewToMonitor);
     }
-  }
-
-  private Commands run(Path outboxctlJar) throws Exception {
-    Outboxctl outboxctl = new Outboxctl(outboxctlJar, scene.environment());
-    return new Commands(ToolOutput.of(outboxctl, "status"), ToolOutput.of(outboxctl, "doctor"));
-  }
-
-  private LiveMonitor.Run start(LiveMonitor monitor, Situation situation) throws Exception {
-    return monitor.start(scene.monitorConfiguration(FreePorts.next(), situation.thresholds));
-  }
-
-  private static void check(Situation situation, Outputs earlier, Outputs today) {
-    assertSoftly(
-        softly -> {
-          checkAgreement(softly, situation, today);
-          checkCompatibility(softly, situation, earlier, today);
-        });
   }
 
   private static void checkAgreement(SoftAssertions softly, Situation situation, Outputs today) {
@@ -172,14 +180,8 @@ class DiagnosisAgreementIT {
 
   private static void checkCompatibility(
       SoftAssertions softly, Situation situation, Outputs earlier, Outputs today) {
-    if (situation.kind != null) {
-      softly
-          .assertThat(finds(earlier.monitor, situation.kind))
-          .as("%s: the released monitor finds it, in %s", situation, earlier.monitor.text())
-          .isEqualTo(!situation.isNewToMonitor);
-    }
     Set<String> facts = today.facts();
-    List<String> lost = earlier.facts().stream().filter(fact -> !facts.contains(fact)).toList();
+    List<String> lost = earlier.facts().stream().filter(fact -> !facts.contains(fact) && !REMOVED.matcher(fact).find()).toList();
     softly
         .assertThat(
             lost.stream().filter(f -> situation.withdrawn.stream().noneMatch(f::startsWith)))

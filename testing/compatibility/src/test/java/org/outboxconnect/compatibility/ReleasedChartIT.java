@@ -42,7 +42,7 @@ class ReleasedChartIT {
   /** The values below {@code connector}: each preset, and each rule about parking both ways. */
   static Stream<Map<String, ?>> connectors() {
     Stream<Map<String, ?>> presets =
-        Stream.of("", "low-latency", "exactly-once", "wal-message", "direct", "no-overrides")
+        Stream.of("", "low-latency", "exactly-once", "direct", "no-overrides")
             .map(preset -> Map.of("preset", preset));
     Stream<Map<String, ?>> configs =
         Stream.of(

@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,8 +19,9 @@ class ReleasedFilesIT {
   private static final String PRIVATE =
       "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
 
-  /** The changelog has an upgrade step for this file. */
-  private static final String WITHDRAWN = "outbox-cdc-partitioned.json";
+  /** The changelog has an upgrade step for each of these files. */
+  private static final Set<String> WITHDRAWN =
+      Set.of("outbox-cdc-partitioned.json", "outbox-cdc-wal-message.json", "outbox-debezium.json", "recovery/repair_slot.sql", "recovery/resend.sql", "recovery/retire_slot.sql");
 
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {
@@ -34,7 +36,7 @@ class ReleasedFilesIT {
   private static void assertNamesAreKept(Release release, String folder) throws IOException {
     List<String> released =
         release.files(folder).stream()
-            .filter(file -> !file.matches(PRIVATE) && !file.equals(WITHDRAWN))
+            .filter(file -> !file.matches(PRIVATE) && !WITHDRAWN.contains(file))
             .toList();
 
     assertThat(released).isNotEmpty();

@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -38,6 +39,17 @@ class ReleasedOptionsIT {
           "outbox.kafka.outside-transaction defaults to \"warn\"",
           "outbox.strict defaults to false");
 
+  /** The options of deleted mechanisms, each of which has an upgrade step in the changelog. */
+  private static final Set<String> REMOVED_OPTIONS =
+      Set.of("outboxctl_audit arg_opts --wait",
+    "outboxctl_config_render --preset debezium",
+    "outboxctl_config_render --preset wal-message",
+    "outboxctl_install --preset debezium",
+    "outboxctl_install --preset wal-message",
+    "outboxctl_install arg_opts --copy-after",
+    "outboxctl_recover flag_opts --delete-resent",
+    "outboxctl_recover flag_opts --no-connector");
+
   private final Release release = Release.LATEST;
 
   @BeforeEach
@@ -55,6 +67,8 @@ class ReleasedOptionsIT {
             "outboxctl_install flag_opts --print-sql",
             "outboxctl_install arg_opts --relay",
             "outboxctl_install --relay polling");
+    assertThat(released).containsAll(REMOVED_OPTIONS);
+    released.removeAll(REMOVED_OPTIONS);
     assertKept(released, outboxctlOptions(Current.outboxctlJar()));
   }
 
@@ -83,7 +97,9 @@ class ReleasedOptionsIT {
 
     assertThat(current.restrictionsBeyond(released))
         .as("values.schema.json rejects released values [Hint: only relax it]")
-        .isEmpty();
+        .singleElement(STRING) // The preset wal-message has an upgrade step in the changelog.
+        .startsWith(".connector.preset has the new rule enum=")
+        .contains("low-latency", "high-throughput", "exactly-once", "direct", "no-overrides");
   }
 
   private static void assertKept(Set<String> released, Set<String> current) {

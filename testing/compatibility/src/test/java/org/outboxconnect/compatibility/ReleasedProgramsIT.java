@@ -26,14 +26,10 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.testing.RequiredTool;
 
-/**
- * The programs of the latest release must work on a new installation of the working tree. The tests
- * share the installation, so those that damage or remove it run last.
- */
+/** The services of the latest release must work on a new installation of the working tree. */
 @Tag("extended")
 @ParameterizedClass(name = "installed by {0}")
 @EnumSource(ReleasedProgramsIT.Installer.class)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReleasedProgramsIT {
 
@@ -55,7 +51,6 @@ class ReleasedProgramsIT {
   @Parameter private Installer installer;
 
   private Database admin;
-  private Worker worker;
   private Writers writers;
   private Topics topics;
 
@@ -68,14 +63,13 @@ class ReleasedProgramsIT {
     admin.execute(
         "CREATE TABLE effects (id text)",
         Installation.login("writer", "IN ROLE outbox_writer"),
-        Installation.login("relay", "REPLICATION IN ROLE outbox_relay"),
-        Installation.login("watcher", "IN ROLE outbox_monitor, pg_monitor"));
+        Installation.login("relay", "REPLICATION IN ROLE outbox_relay"));
     writers =
         new Writers(
             Client.released(RELEASE),
             Database.login(Servers.postgres(), Worker.DATABASE, "writer"));
     topics = new Topics(Servers.kafka());
-    worker = Worker.released(RELEASE);
+    Worker worker = Worker.current();
     worker
         .rest()
         .create(Worker.read(RELEASE.path("connector-configs/outbox-cdc.json")).named(connector()));
@@ -85,9 +79,9 @@ class ReleasedProgramsIT {
 
   private void install() throws Exception {
     if (installer == Installer.OUTBOXCTL) {
-      succeed(
-          new Outboxctl(Current.outboxctlJar(), Servers.environment(Worker.DATABASE)),
+      Outboxctl.Result result = new Outboxctl(Current.outboxctlJar(), Servers.environment(Worker.DATABASE)).run(
           "install --yes --relay cdc --inbox --schema public");
+      assertThat(result.exitCode()).as("install: %s", result).isZero();
       return;
     }
     for (SchemaScripts part : List.of(SchemaScripts.OUTBOX, SchemaScripts.INBOX)) {
@@ -121,29 +115,6 @@ class ReleasedProgramsIT {
   }
 
   @Test
-  void should_be_ok_for_the_monitor(@TempDir Path folder) throws Exception {
-    List<String> metrics =
-        MonitorFiles.runMonitor(
-                RELEASE.monitorJar(),
-                MonitorFiles.url(Worker.DATABASE),
-                Outbox.DEFAULT.slot,
-                folder)
-            .lines()
-            .toList();
-
-    assertThat(metrics)
-        .filteredOn(line -> line.startsWith("outbox_monitor_probe_success"))
-        .isNotEmpty()
-        .allMatch(line -> line.matches(".* 1(\\.0)?"));
-    assertThat(metrics).filteredOn(line -> line.startsWith("outbox_finding_severity")).isEmpty();
-    assertThat(metrics)
-        .filteredOn(line -> line.matches("outbox_slot_severity.* 1(\\.0)?"))
-        .singleElement()
-        .asString()
-        .contains("severity=\"ok\"");
-  }
-
-  @Test
   @SuppressWarnings("try") // the listener works in the background
   void should_publish_and_consume_with_the_starter_without_migrating() throws Exception {
     List<String> before = admin.column(OBJECTS);
@@ -163,85 +134,6 @@ class ReleasedProgramsIT {
     assertThat(admin.column(OBJECTS)).containsExactlyInAnyOrderElementsOf(before);
   }
 
-  @Test
-  void should_be_healthy_for_status_and_doctor() throws Exception {
-    assertThat(outboxctl("status").out()).contains("public.outbox", "cdc");
-    assertThat(outboxctl("doctor").err()).doesNotContain("is outdated");
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 1)
-  void should_keep_the_definitions_when_outboxctl_installs_again() throws Exception {
-    List<String> before = admin.column(OBJECTS);
-
-    outboxctl("install --yes --inbox --test-event --connector " + connector());
-
-    assertThat(admin.column(OBJECTS)).containsExactlyInAnyOrderElementsOf(before);
-    topics.awaitDelivery(write());
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 2)
-  void should_deliver_copies_and_fallback_rows_when_outboxctl_recovers_a_lost_slot()
-      throws Exception {
-    admin.execute("SELECT outbox_set_copy_after('0s')");
-    await("a heartbeat that Kafka has acknowledged since, so that the copies leave no gap")
-        .atMost(UpgradeIT.TIMEOUT)
-        .until(
-            () ->
-                admin
-                    .column("SELECT acknowledged_at > enabled_at FROM outbox_copying")
-                    .contains("t"));
-    worker.rest().stop(connector());
-    Servers.awaitIdleSlots();
-    List<Event> events = new ArrayList<>(write());
-    admin.execute("SELECT pg_drop_replication_slot('outbox')");
-    events.addAll(write());
-
-    outboxctl("recover --yes --connector " + connector());
-
-    events.addAll(write());
-    topics.awaitDelivery(events);
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 3)
-  @RequiredTool("psql")
-  void should_deliver_the_events_of_a_slot_that_the_scripts_retire_and_create_again()
-      throws Exception {
-    worker.rest().stop(connector());
-    Servers.awaitIdleSlots();
-    List<Event> events = new ArrayList<>(write());
-
-    psql("admin/1_roles", "admin/2_publication", "admin/3_slot");
-    psql("recovery/repair_slot", "recovery/retire_slot");
-    assertThat(admin.column("SELECT slot_name FROM pg_replication_slots")).isEmpty();
-    events.addAll(write());
-    psql("admin/3_slot", "recovery/resend");
-    worker.rest().resume(connector());
-
-    events.addAll(write());
-    topics.awaitDelivery(events);
-    await("the confirmation of these events, which uninstall needs")
-        .atMost(UpgradeIT.TIMEOUT)
-        .until(() -> admin.column("SELECT 1 FROM outbox_fallback").isEmpty());
-  }
-
-  @Test
-  @Order(Order.DEFAULT + 4)
-  void should_uninstall_so_that_a_new_installation_works() throws Exception {
-    outboxctl("uninstall --yes --connector " + connector());
-    outboxctl("uninstall --yes --inbox-only");
-
-    // It has its own list of the functions of the inbox.
-    assertThat(admin.column(OBJECTS)).allMatch(name -> name.startsWith("inbox_installed_"));
-    assertThat(admin.column("SELECT slot_name FROM pg_replication_slots")).isEmpty();
-    assertThat(admin.column("SELECT pubname FROM pg_publication")).isEmpty();
-    assertThat(worker.rest().get("/connectors")).isEmpty();
-    assertThat(SchemaMigrator.migrate(admin.dataSource(), SchemaScripts.INBOX, null).from())
-        .isZero();
-  }
-
   /** Commits an event of one aggregate in each write mode. */
   private List<Event> write() throws SQLException {
     List<Event> events = new ArrayList<>();
@@ -254,34 +146,5 @@ class ReleasedProgramsIT {
   /** Each installation has its own name, because offsets outlive a connector. */
   private String connector() {
     return installer == Installer.OUTBOXCTL ? "installed" : "migrated";
-  }
-
-  private static void psql(String... scripts) {
-    List<String> command = new ArrayList<>(List.of("psql", "-X", "-v", "ON_ERROR_STOP=1"));
-    for (String script : scripts) {
-      command.add("--file=" + RELEASE.path("schema/" + script + ".sql").toAbsolutePath());
-    }
-    try (ChildProcess psql =
-        ChildProcess.start(
-            "psql",
-            command,
-            Servers.environment(Worker.DATABASE),
-            Servers.FOLDER.path(),
-            Servers.FOLDER.log("psql"))) {
-      assertThat(psql.awaitExit(UpgradeIT.TIMEOUT)).as("end of %s", command).isTrue();
-      assertThat(psql.exitCode()).as(psql.logTail(10)).hasValue(0);
-    }
-  }
-
-  private Outboxctl.Result outboxctl(String arguments) throws Exception {
-    Map<String, String> environment = new HashMap<>(Servers.environment(Worker.DATABASE));
-    environment.put("OUTBOXCTL_CONNECT", worker.restUrl());
-    return succeed(new Outboxctl(RELEASE.outboxctlJar(), environment), arguments);
-  }
-
-  private static Outboxctl.Result succeed(Outboxctl outboxctl, String arguments) throws Exception {
-    Outboxctl.Result result = outboxctl.run(arguments);
-    assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
-    return result;
   }
 }

@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,18 +24,25 @@ import org.postgresql.replication.PGReplicationStream;
 import org.sqlite.SQLiteDataSource;
 
 /**
- * One installation of the latest release, on which a {@link Situation} is staged. No relay runs:
- * SQL, a replication connection and {@link MockConnect} stand in for it.
+ * One installation, on which a {@link Situation} is staged. No relay runs: SQL, a replication
+ * connection and {@link MockConnect} stand in for it.
  */
 final class Scene {
 
   private static final Release RELEASE = Release.LATEST;
   private static final String DATABASE = "shop";
 
+  /** The version of the full installation. The other setups are always the released ones. */
+  enum Schema {
+    RELEASED,
+    CURRENT
+  }
+
   final MockConnect connect = new MockConnect();
 
   private final PostgresServer server;
   private final Path folder;
+  private final Schema schema;
   private final List<Connection> sessions = new ArrayList<>();
   private final Map<String, String> formerSettings = new HashMap<>();
   private Database database;
@@ -42,14 +50,15 @@ final class Scene {
   private Connection reader;
   private PGReplicationStream stream;
 
-  Scene(PostgresServer server, Path folder) throws IOException {
+  Scene(PostgresServer server, Path folder, Schema schema) throws IOException {
+    this.schema = schema;
     this.server = server;
     this.folder = folder;
   }
 
   /** Installs an outbox and an inbox on PostgreSQL, with a connector that is up to date. */
   void installCdc() throws Exception {
-    server.createDatabase(DATABASE, "released", Scene::installSchema);
+    server.createDatabase(DATABASE, schema.name().toLowerCase(Locale.ROOT), this::installSchema);
     database = new Database(server.dataSource(DATABASE));
     run(script("admin/2_publication.sql"), script("admin/3_slot.sql"));
     run("SELECT outbox_set_relay('cdc')");
@@ -58,7 +67,7 @@ final class Scene {
     beat();
   }
 
-  private static void installSchema(Connection connection) throws SQLException {
+  private void installSchema(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false);
       for (String file : List.of("install/outbox.sql", "install/inbox.sql", "admin/1_roles.sql")) {
@@ -69,8 +78,9 @@ final class Scene {
     }
   }
 
-  private static String script(String file) throws IOException {
-    return Files.readString(RELEASE.path("schema/" + file));
+  private String script(String file) throws IOException {
+    String path = "schema/" + file;
+    return Files.readString(schema == Schema.CURRENT ? Current.path(path) : RELEASE.path(path));
   }
 
   /** Creates the one-table setup, with a running connector. */

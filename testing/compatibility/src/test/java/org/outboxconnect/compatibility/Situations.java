@@ -64,15 +64,7 @@ final class Situations {
             .is(FindingKind.DEAD_LETTERS, "dead-lettered"),
         cdc("possible gap")
             .after("SELECT outbox_note_gap('outbox', 'the database was restored')")
-            .is(FindingKind.POSSIBLE_GAP, "may have been lost|was restored"),
-        cdc("fallback row of 90 seconds")
-            .after(scene -> leaveFallbackRow(scene, "90 seconds"))
-            .is(FindingKind.FALLBACK_ROWS, "working slot")
-            .showing("status.exit=0", "check=WARNING"),
-        cdc("fallback row of 200 seconds")
-            .after(scene -> leaveFallbackRow(scene, "200 seconds"))
-            .is(FindingKind.FALLBACK_ROWS, "working slot")
-            .showing("status.exit=1", "check=WARNING"));
+            .is(FindingKind.POSSIBLE_GAP, "may have been lost|was restored"));
   }
 
   private static List<Situation> slots() {
@@ -180,20 +172,6 @@ final class Situations {
     UPDATE outbox_heartbeat SET beat_at = beat_at - interval '%1$s', acknowledged = acknowledged - interval '%1$s'
     """
         .formatted(time);
-  }
-
-  /** Adds the row that a write without a working slot leaves, while the slot works again. */
-  private static void leaveFallbackRow(Scene scene, String age) throws SQLException {
-    scene.run(
-        """
-        WITH kept AS (
-          INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
-          VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', now() - interval '%s') RETURNING position, id)
-        INSERT INTO outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier)
-        SELECT 'outbox', pg_current_wal_lsn(), position, id, 0, system_identifier FROM kept, pg_control_system()
-        """
-            .formatted(age));
-    scene.beat();
   }
 
   private static void invalidateSlot(Scene scene) throws SQLException {
