@@ -33,7 +33,8 @@ BEGIN
          CASE WHEN s.wal_status <> 'lost' THEN s.confirmed_flush_lsn END, s.slot_name IS NOT NULL
   FROM outbox_shards AS own JOIN outbox_registry AS entry USING (outbox_table)
   LEFT JOIN pg_replication_slots AS s ON s.slot_name = own.slot_name AND s.database = current_database()
-  WHERE own.relay IN ('cdc', 'switching') OR outbox_is_published(outbox_table, own.publication_name)
+  WHERE own.relay IN ('cdc', 'switching') OR (outbox_is_published(outbox_table, own.publication_name)
+      OR own.relay = 'unknown' AND outbox_table IN (SELECT outbox_table FROM outbox_marks))
     AND NOT (adopted_publication IS NOT NULL AND EXISTS (SELECT FROM outbox_unadopted_tables(own.publication_name))
              AND NOT EXISTS (SELECT FROM outbox_adoptions AS adoption WHERE adoption.slot_name = own.slot_name));
 END
@@ -58,8 +59,20 @@ LANGUAGE plpgsql
 AS $function$
 DECLARE
   used record;
+  writers text;
 BEGIN
   FOR used IN SELECT * FROM pg_temp.outbox_used_shards() WHERE slot_exists LOOP
+    -- An owner may do everything, so its privileges are a sign of direct writes only in an adopted outbox.
+    SELECT string_agg(login.oid::regrole::text, ', ' ORDER BY rolname) INTO writers
+    FROM pg_roles AS login, pg_class AS class JOIN outbox_registry ON outbox_table = class.oid
+    WHERE class.oid = used.outbox AND rolcanlogin AND NOT rolsuper AND NOT rolcreaterole
+      AND has_any_column_privilege(login.oid, class.oid, 'INSERT') AND has_table_privilege(login.oid, class.oid, 'DELETE')
+      AND (adopted_publication IS NOT NULL OR NOT pg_has_role(login.oid, relowner, 'USAGE'));
+    IF writers IS NOT NULL AND NOT coalesce(nullif(current_setting('outbox.no_direct_writes', true), '')::boolean, false) THEN
+      RAISE object_not_in_prerequisite_state USING
+        MESSAGE = format('Cannot convert %s, because %s can insert and delete its rows directly. Such an event would be lost while the slot is replaced. No event was changed.', used.outbox, writers),
+        HINT = 'Pause the services that write in this way, or make sure that there are none. Then repeat the upgrade with the setting outbox.no_direct_writes=on.';
+    END IF;
     IF EXISTS (SELECT FROM outbox_adoptions WHERE slot_name = used.slot AND state = 'queueing') THEN
       RAISE object_not_in_prerequisite_state USING
         MESSAGE = format('Cannot convert slot "%s", because an adoption has yet to read it. Nothing was changed.', used.slot),
@@ -112,13 +125,15 @@ DECLARE
   outboxes CONSTANT oid[] := ARRAY(SELECT outbox_table::oid FROM outbox_registry WHERE outbox_is_outbox(outbox_table));
   skipped bigint;
 BEGIN
-  TRUNCATE pg_temp.upgrade_changes;
+  -- After a TRUNCATE in this transaction, PostgreSQL loses the rows that are inserted while it decodes a slot.
+  DELETE FROM pg_temp.upgrade_changes;
   WITH spilled AS (DELETE FROM outbox_held WHERE slot_name = slot AND state = 'spilled' RETURNING *)
   INSERT INTO pg_temp.upgrade_changes (source, is_local, change_lsn, committed_at, outbox, column_texts, prefix, content)
   SELECT 'spill', (state.system_identifier <> this_system OR place <= state.inherited_place) IS NOT TRUE, lsn, committed_at, outbox_table, decoded.*
   FROM spilled LEFT JOIN outbox_spills AS state USING (slot_name), pg_temp.outbox_decode(relation, change) AS decoded
   WHERE outbox_table = ANY (outboxes) AND change IS NOT NULL ORDER BY place;
-  IF confirmed IS NOT NULL THEN
+  -- An interrupted run may have converted the slot without dropping it.
+  IF confirmed IS NOT NULL AND NOT EXISTS (SELECT FROM outbox_retirements AS done WHERE slot_name = slot AND done.wal_end > confirmed) THEN
     INSERT INTO pg_temp.upgrade_changes (source, is_local, change_lsn, committed_at, outbox, column_texts, prefix, content)
     SELECT 'slot', true, change.* FROM outbox_read_slot(slot, publication, wal_end, reader, outboxes) AS change;
   END IF;
@@ -144,7 +159,7 @@ BEGIN
     RAISE WARNING 'Skipped % logical decoding messages of slot "%", because they are not events.', skipped, slot;
   END IF;
 
-  -- A copy is needed if the slot cannot deliver its event, and nothing proves that the slot has delivered it.
+  -- A copy is needed unless the slot has provably delivered its event. The slot omits events while a publication is wrong.
   WITH state AS (SELECT * FROM outbox_copying WHERE slot_name = slot),
   due (is_local, before) AS (
     SELECT NOT EXISTS (SELECT FROM state WHERE system_identifier <> this_system),
@@ -157,7 +172,7 @@ BEGIN
     RETURNING copy.*)
   INSERT INTO pg_temp.upgrade_events (source, outbox, is_local, change_lsn, order_lsn, written_at, id, event)
   SELECT 'copy', outbox_table, is_local, lsn, lsn, written_at, event_id, event FROM copies, due
-  WHERE NOT is_local OR before IS NULL OR lsn < before ORDER BY lsn, tiebreaker;
+  WHERE NOT is_local OR before IS NULL OR lsn < before OR lsn >= confirmed ORDER BY lsn, tiebreaker;
 END
 $function$;
 
@@ -168,6 +183,15 @@ AS $function$
 DECLARE
   own_slots CONSTANT text[] := ARRAY(SELECT slot_name FROM outbox_shards WHERE outbox_table = table_name);
 BEGIN
+  -- An event can be parked while an earlier one of its aggregate is unacknowledged. Both become rows, to keep their order.
+  WITH repeated AS (
+    SELECT held.slot_name, held.place,
+           bool_or(held.place IS NULL) OVER (PARTITION BY event ->> 'aggregate_type', event ->> 'aggregate_id' ORDER BY number) AS follows_unheld
+    FROM pg_temp.upgrade_events AS change
+    LEFT JOIN outbox_held AS held ON (held.outbox_table, held.event_id, held.lsn) = (change.outbox, change.id, change.change_lsn)
+    WHERE change.outbox = table_name AND source = 'slot')
+  DELETE FROM outbox_held AS held USING repeated WHERE (held.slot_name, held.place) = (repeated.slot_name, repeated.place) AND follows_unheld;
+
   -- A copy was written after its event's change, and before the commit.
   DELETE FROM pg_temp.upgrade_events AS copy USING (
     SELECT id, change_lsn, written_at FROM pg_temp.upgrade_events WHERE outbox = table_name AND source <> 'copy'
@@ -273,9 +297,10 @@ DECLARE
   entry record;
   collected bigint;
   retained bigint;
+  marked bigint;
   seen_after bigint;
 BEGIN
-  TRUNCATE pg_temp.upgrade_events;
+  DELETE FROM pg_temp.upgrade_events;
   PERFORM pg_temp.outbox_note_losses();
   FOR used IN
     SELECT slot_name AS slot, min(publication_name) AS publication, min(confirmed) AS confirmed
@@ -308,6 +333,11 @@ BEGIN
          AND NOT EXISTS (SELECT FROM outbox_fallback WHERE (outbox_table, position, id) = ($3, event.position, event.id))
          AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE (held.event_id, held.outbox_table) = (event.id, $3))', entry.outbox_table)
     USING CASE WHEN entry.relay <> 'polling' THEN seen_after END, entry.retired_after, entry.outbox_table;
+    GET DIAGNOSTICS marked = ROW_COUNT;
+    IF marked > 0 AND entry.relay = 'unknown' THEN
+      RAISE WARNING 'Marked % retained rows of % as published, because its slot has passed them. If Debezium has ever recreated that slot, check them with outboxctl audit.',
+        marked, entry.outbox_table;
+    END IF;
 
     IF entry.relay <> 'polling' AND (collected > 0 OR EXISTS (SELECT FROM outbox_fallback WHERE outbox_table = entry.outbox_table)) THEN
       PERFORM pg_temp.outbox_renumber(

@@ -14,6 +14,7 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
+  is_locked boolean;
   obstacle text;
   tables text;
   entry record;
@@ -24,54 +25,59 @@ BEGIN
       HINT = 'SELECT outbox_installed_version() shows the installed one. Apply each later migration once, in order.';
   END IF;
 
-  SELECT * INTO obstacle FROM (
-    SELECT CASE WHEN shard.relay = 'unknown' AND EXISTS (SELECT FROM pg_stat_activity WHERE pid = active_pid AND application_name ~ '^Debezium')
-      THEN format('Debezium''s PostgresConnector reads %s, and would never delete its rows', outbox_table)
-      ELSE format('slot "%s" may hold events of %s that have no row', shard.slot_name, outbox_table) END
-    FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS registered USING (outbox_table)
-    JOIN pg_replication_slots AS s ON s.slot_name = shard.slot_name AND database = current_database()
-    WHERE shard.relay IN ('cdc', 'switching') OR outbox_home.outbox_is_published(outbox_table, shard.publication_name)
-      -- The slot of an ended adoption belongs to the user's own connector again.
-      AND NOT (adopted_publication IS NOT NULL AND EXISTS (SELECT FROM outbox_home.outbox_unadopted_tables(shard.publication_name))
-               AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoptions AS adoption WHERE adoption.slot_name = shard.slot_name))
-    UNION ALL
-    SELECT 'it has safety copies' WHERE EXISTS (SELECT FROM outbox_home.outbox_copies JOIN outbox_home.outbox_shards USING (outbox_table))
-    UNION ALL
-    SELECT 'it has spilled events' WHERE EXISTS (SELECT FROM outbox_home.outbox_held WHERE state = 'spilled')
-    UNION ALL
-    SELECT 'it has restored events that have to be put in order' FROM outbox_home.outbox_shards AS shard
-    WHERE relay <> 'polling' AND EXISTS (SELECT FROM outbox_home.outbox_fallback WHERE outbox_table = shard.outbox_table AND position < 0)
-  ) AS obstacles LIMIT 1;
-  IF FOUND THEN
-    RAISE object_not_in_prerequisite_state USING CONSTRAINT = 'outbox_needs_conversion',
-      MESSAGE = format('The outbox has to be converted first, because %s. Nothing was changed.', obstacle),
-      HINT = 'Run outboxctl install, which converts the events and finishes the upgrade. Services can keep writing.';
-  END IF;
+  -- The check is repeated under the locks, because a writer that they wait for can commit a safety copy.
+  FOREACH is_locked IN ARRAY ARRAY[false, true] LOOP
+    SELECT * INTO obstacle FROM (
+      SELECT CASE WHEN shard.relay = 'unknown' AND EXISTS (SELECT FROM pg_stat_activity WHERE pid = active_pid AND application_name ~ '^Debezium')
+        THEN format('Debezium''s PostgresConnector reads %s, and would never delete its rows', outbox_table)
+        ELSE format('slot "%s" may hold events of %s that have no row', shard.slot_name, outbox_table) END
+      FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS registered USING (outbox_table)
+      JOIN pg_replication_slots AS s ON s.slot_name = shard.slot_name AND database = current_database()
+      WHERE shard.relay IN ('cdc', 'switching') OR (outbox_home.outbox_is_published(outbox_table, shard.publication_name)
+          OR shard.relay = 'unknown' AND outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_marks))
+        -- The slot of an ended adoption belongs to the user's own connector again.
+        AND NOT (adopted_publication IS NOT NULL AND EXISTS (SELECT FROM outbox_home.outbox_unadopted_tables(shard.publication_name))
+                 AND NOT EXISTS (SELECT FROM outbox_home.outbox_adoptions AS adoption WHERE adoption.slot_name = shard.slot_name))
+      UNION ALL
+      SELECT 'it has safety copies' WHERE EXISTS (SELECT FROM outbox_home.outbox_copies JOIN outbox_home.outbox_shards USING (outbox_table))
+      UNION ALL
+      SELECT 'it has spilled events' WHERE EXISTS (SELECT FROM outbox_home.outbox_held WHERE state = 'spilled')
+      UNION ALL
+      SELECT 'it has restored events that have to be put in order' FROM outbox_home.outbox_shards AS shard
+      WHERE relay <> 'polling' AND EXISTS (SELECT FROM outbox_home.outbox_fallback WHERE outbox_table = shard.outbox_table AND position < 0)
+    ) AS obstacles LIMIT 1;
+    IF FOUND THEN
+      RAISE object_not_in_prerequisite_state USING CONSTRAINT = 'outbox_needs_conversion',
+        MESSAGE = format('The outbox has to be converted first, because %s. Nothing was changed.', obstacle),
+        HINT = 'Run outboxctl install, which converts the events and finishes the upgrade. Services can keep writing.';
+    END IF;
+    EXIT WHEN is_locked;
 
-  SELECT string_agg(locked::text, ', ' ORDER BY is_shared, locked) INTO tables FROM (
-    SELECT outbox_table, false FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table)
-    UNION ALL
-    SELECT relation, true FROM outbox_home.outbox_installed_objects() WHERE relation IS NOT NULL AND name = ANY ('{
-      outbox_registry, outbox_slots, outbox_baselines, outbox_held, outbox_held_slots, outbox_held_discards, outbox_status,
-      outbox_copies, outbox_copy_times, outbox_copying, outbox_fallback, outbox_gap_starts, outbox_marks,
-      outbox_partition_ends, outbox_reads, outbox_retirements, outbox_spills}')) AS changed (locked, is_shared);
-  -- The first lock lets writers pass while it waits for autovacuum to yield. They queue behind the second one.
-  FOR attempts_left IN REVERSE 85 .. 0 LOOP
-    BEGIN
-      SET LOCAL lock_timeout = '3s';
-      EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', tables);
-      SET LOCAL lock_timeout = '200ms';
-      EXECUTE format('LOCK TABLE %s', tables);
-      EXIT;
-    EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
-      IF attempts_left = 0 THEN
-        RAISE EXCEPTION USING
-          ERRCODE = 'lock_not_available',
-          MESSAGE = 'Cannot alter the outbox tables, because other transactions have kept one locked for a minute.',
-          HINT = 'Run the migration again when no long transaction, such as pg_dump, uses an outbox.';
-      END IF;
-      PERFORM pg_sleep(0.5);
-    END;
+    SELECT string_agg(locked::text, ', ' ORDER BY is_shared, locked) INTO tables FROM (
+      SELECT outbox_table, false FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table)
+      UNION ALL
+      SELECT relation, true FROM outbox_home.outbox_installed_objects() WHERE relation IS NOT NULL AND name = ANY ('{
+        outbox_registry, outbox_slots, outbox_baselines, outbox_held, outbox_held_slots, outbox_held_discards, outbox_status,
+        outbox_copies, outbox_copy_times, outbox_copying, outbox_fallback, outbox_gap_starts, outbox_marks,
+        outbox_partition_ends, outbox_reads, outbox_retirements, outbox_spills}')) AS changed (locked, is_shared);
+    -- The first lock lets writers pass while it waits for autovacuum to yield. They queue behind the second one.
+    FOR attempts_left IN REVERSE 85 .. 0 LOOP
+      BEGIN
+        SET LOCAL lock_timeout = '3s';
+        EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', tables);
+        SET LOCAL lock_timeout = '200ms';
+        EXECUTE format('LOCK TABLE %s', tables);
+        EXIT;
+      EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+        IF attempts_left = 0 THEN
+          RAISE EXCEPTION USING
+            ERRCODE = 'lock_not_available',
+            MESSAGE = 'Cannot alter the outbox tables, because other transactions have kept one locked for a minute.',
+            HINT = 'Run the migration again when no long transaction, such as pg_dump, uses an outbox.';
+        END IF;
+        PERFORM pg_sleep(0.5);
+      END;
+    END LOOP;
   END LOOP;
 
   FOR entry IN SELECT * FROM outbox_home.outbox_registry WHERE outbox_home.outbox_is_outbox(outbox_table) LOOP

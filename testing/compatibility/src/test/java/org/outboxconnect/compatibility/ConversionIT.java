@@ -68,6 +68,7 @@ class ConversionIT {
     leaveSpilledEvents();
     leaveRestoredCopiesAndFallbackRows();
     Event reused = leaveCopiedEventsInTheSlots();
+    admin.execute("SELECT outbox_clear_gap(outbox_table) FROM outbox_registry");
     pipeline.writers.startLoad();
     pipeline.writers.awaitProgress();
     if (slots == Slots.LOST) {
@@ -97,6 +98,9 @@ class ConversionIT {
     pipeline.topics.awaitValues(reused, 2);
     streamed.forEach(this::assertAggregateHasTheBytesOf);
     assertOnlyMarkedRetainedRowsRemain();
+    if (slots == Slots.WORKING) {
+      assertThat(admin.column("SELECT possible_gap FROM outbox_status")).containsOnlyNulls();
+    }
   }
 
   /** Lets the release deliver an event of each aggregate, and turn its safety copies on. */
