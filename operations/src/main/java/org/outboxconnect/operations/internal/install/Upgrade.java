@@ -54,7 +54,7 @@ final class Upgrade {
       """;
 
   private static final Pattern SETTING =
-      Pattern.compile("outbox\\.(keep_constraints|subscribers_ready)=\\w+");
+      Pattern.compile("outbox\\.(keep_constraints|subscribers_ready|no_direct_writes)=\\w+");
 
   private static final String HAS_BEEN_READ =
       "(active OR slot_name IN (SELECT slot_name FROM pg_stat_replication_slots WHERE total_txns > 0))";
