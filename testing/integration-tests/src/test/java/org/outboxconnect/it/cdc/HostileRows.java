@@ -21,6 +21,7 @@ final class HostileRows {
         FOREACH name IN ARRAY '{id, aggregate_type, aggregate_id, event_type, payload}'::text[] LOOP
           EXECUTE format('ALTER TABLE outbox ALTER COLUMN %I DROP NOT NULL', name);
         END LOOP;
+        ALTER TABLE outbox ADD UNIQUE (id); -- outbox_write needs it, and it allows NULL
       END
       $$
       """;

@@ -45,7 +45,7 @@ class DumpRestoreIT {
     try (TopicReader reader = PIPELINE.reader("Order.events")) {
       write(OutboxMode.TRANSIENT, 5);
       reader.await(5);
-      PIPELINE.awaitEmpty("outbox");
+      await("SELECT 1 WHERE NOT EXISTS (SELECT FROM outbox)");
       PIPELINE.stack().databaseProxy().cut();
       await("SELECT 1 FROM pg_replication_slots WHERE NOT active");
       write(OutboxMode.RETAINED, 5);
