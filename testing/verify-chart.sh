@@ -329,9 +329,9 @@ helm template tls "$CHART" -f "$work/values.json" --set 'database.caSecret=ca,im
   --set spill.secret=spill,cleanup.filesSecret=kafka,monitor.filesSecret=hooks,networkPolicy.operatorNamespace=strimzi >"$work/tls.yaml" 2>/dev/null
 quietly kubectl create --dry-run=server -f "$work/tls.yaml"
 
-step 'An upgrade that would strand events stops before the connector changes'
+step 'An upgrade that renames the slot stops before the connector changes'
 if deploy shop-orders --set outbox.slot=other; then fail 'the slot was renamed'; fi
-quietly grep 'strand events' "$work/install.log"
+quietly grep 'install does not change these' "$work/install.log"
 equal slot.name shop_orders "$(field kafkaconnector/shop-orders '.spec.config["slot.name"]')"
 
 step 'Cleanup and monitor'
