@@ -59,7 +59,6 @@ record MemoryCommands(MemoryServer server) {
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
           tables.held.values().removeIf(Objects::isNull);
-          tables.held.values().removeIf(row -> isRepeatOfResolvedRow(row, id, tables));
         });
   }
 
@@ -67,15 +66,5 @@ record MemoryCommands(MemoryServer server) {
     return row.isFromTable()
         ? server.tables().heldFromTable.get(row.id())
         : new HeldStore.Discard(row.lsn(), UUID.fromString(row.id()), null);
-  }
-
-  private static boolean isRepeatOfResolvedRow(Tables.HeldRow row, String id, Tables tables) {
-    List<HeldStore.Discard> own =
-        tables.discards.stream().filter(discard -> discard.id().toString().equals(id)).toList();
-    return row.id().equals(id)
-        && !row.isFromTable()
-        && row.state() == HeldState.QUEUED
-        && own.stream().anyMatch(discard -> discard.covers(row.lsn(), discard.tableOf()))
-        && own.stream().noneMatch(discard -> discard.lsn() == row.lsn());
   }
 }

@@ -73,6 +73,11 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   }
 
   @Override
+  public boolean hasUndone(Position position) throws SQLException {
+    return position.commitLsn() > endOfWal();
+  }
+
+  @Override
   public void reportGap(String reason) throws SQLException {
     store.connected().noteGap(reason);
   }

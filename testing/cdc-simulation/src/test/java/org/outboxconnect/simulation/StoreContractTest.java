@@ -253,7 +253,7 @@ abstract class StoreContractTest {
     held.append(List.of(queued(1, 0, A)));
     held.parkRefused(1, "order", "DataException");
     long replay = store.slot().endOfWal() + 8;
-    held.append(List.of(queued(1, 1, A), queued(1, replay, A)));
+    held.append(List.of(queued(1, replay, A)));
     write(List.of(event(2, Mode.TRANSIENT), event(3, Mode.TRANSIENT)));
 
     discard(event(1, Mode.TRANSIENT).id());
@@ -262,7 +262,7 @@ abstract class StoreContractTest {
     assertThat(held.page(0))
         .as("only the replay")
         .extracting(HeldStore.Row::sequence)
-        .containsExactly(3L);
+        .containsExactly(2L);
     HeldStore.Discard discard = held.discards(ids(1)).get(0);
     assertThat(discard.covers(1, queued(1, 1, A).table())).isTrue();
     assertThat(discard.covers(1, "public.other_outbox")).isFalse();

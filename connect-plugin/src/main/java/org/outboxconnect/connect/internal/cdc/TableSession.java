@@ -9,19 +9,18 @@ import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.pending.TableOnly;
 import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
+import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,14 +75,7 @@ final class TableSession implements SlotSession {
   /** Reports undone commits, because this session's records replace the offset that shows them. */
   @Override
   public void start() throws SQLException {
-    Position stored = services.storedOffset().get();
-    if (stored.isFrom(services.config()) && stored.commitLsn() > store.slot().endOfWal() && !store.slot().precedesDrop(stored)) {
-      store
-          .slot()
-          .reportGap(
-              "the stored offset %s lies beyond the end of the WAL, so a restore or promotion has undone commits"
-                  .formatted(PgOutput.lsnText(stored.commitLsn())));
-    }
+    new Slot(store.slot(), services.config()).reportUndone(services.storedOffset().get());
   }
 
   @Override

@@ -166,7 +166,7 @@ class PendingRowsIT {
       assertThat(database.status("problem_code")).isEqualTo("publication_incomplete");
 
       database.run(WRITE.formatted(3));
-      database.install();
+      database.run("ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat");
       database.run(WRITE.formatted(4));
       database.awaitStreaming(task);
 

@@ -38,10 +38,24 @@ class SlotTest {
   @Test
   void should_report_no_gap_when_the_offset_precedes_a_drop_of_the_slot() throws SQLException {
     store.wasDropped = true;
+    store.wasRestored = true;
 
     slot.verify(offset(0x100));
 
     assertThat(store.gaps).isEmpty();
+  }
+
+  @Test
+  void should_report_a_restore_although_a_new_slot_starts_beyond_the_offset() throws SQLException {
+    Position stored =
+        Position.of(Map.of("lsn_commit", 0x100, "ts_usec", 1, "outbox_source", "outbox/outbox"));
+    slot.verify(stored);
+    assertThat(store.gaps).isEmpty();
+
+    store.wasRestored = true;
+    slot.verify(stored);
+
+    assertThat(store.gaps).singleElement().asString().contains("has undone commits");
   }
 
   @ParameterizedTest
@@ -70,6 +84,7 @@ class SlotTest {
   private static final class Store implements SlotStore {
     final List<String> gaps = new ArrayList<>();
     boolean wasDropped;
+    boolean wasRestored;
     SQLException peekFailure;
 
     @Override
@@ -98,6 +113,11 @@ class SlotTest {
     @Override
     public boolean precedesDrop(Position stored) {
       return wasDropped;
+    }
+
+    @Override
+    public boolean hasUndone(Position stored) {
+      return wasRestored;
     }
 
     @Override

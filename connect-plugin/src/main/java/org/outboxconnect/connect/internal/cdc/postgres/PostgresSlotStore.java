@@ -44,6 +44,19 @@ final class PostgresSlotStore implements SlotStore {
         'proto_version', '1', 'publication_names', quote_ident(?), 'messages', ?)
       """;
 
+  /**
+   * Tests whether the server has started after a commit, but with a WAL that ended before it. A
+   * start leaves a checkpoint at the end of the WAL, and every later checkpoint follows that one.
+   */
+  private static final String STARTED_BEFORE_LSN =
+      """
+      SELECT CASE WHEN pg_postmaster_start_time() > ?::timestamptz
+        THEN (pg_control_checkpoint()).checkpoint_lsn - '0/0' < ? ELSE false END
+      """;
+
+  /** The SQLSTATEs with which a managed server can refuse {@code pg_control_checkpoint}. */
+  private static final String UNAVAILABLE = "42501|0A000";
+
   private record Peek(int messages, boolean found) {}
 
   private final CdcConnection database;
@@ -135,11 +148,31 @@ final class PostgresSlotStore implements SlotStore {
           row -> row.getBoolean(1),
           config.slot(),
           PgOutput.lsnText(offset.commitLsn()),
-          Instant.EPOCH.plus(offset.commitMicros(), ChronoUnit.MICROS).toString())) {
+          commitTimeOf(offset))) {
         return true;
       }
     }
     return false;
+  }
+
+  @Override
+  public boolean hasUndone(Position offset) throws SQLException {
+    if (offset.commitLsn() > endOfWal()) {
+      return true;
+    }
+    try {
+      return database.one(
+          STARTED_BEFORE_LSN, row -> row.getBoolean(1), commitTimeOf(offset), offset.commitLsn());
+    } catch (SQLException e) {
+      if (String.valueOf(e.getSQLState()).matches(UNAVAILABLE)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private static String commitTimeOf(Position offset) {
+    return Instant.EPOCH.plus(offset.commitMicros(), ChronoUnit.MICROS).toString();
   }
 
   @Override

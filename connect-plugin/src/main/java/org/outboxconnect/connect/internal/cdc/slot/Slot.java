@@ -107,8 +107,25 @@ public final class Slot {
                   config.slot(),
                   PgOutput.lsnText(confirmed),
                   PgOutput.lsnText(stored.commitLsn())));
+    } else if (stored.commitLsn() < confirmed) {
+      reportUndone(stored);
     }
     return new Delivered(stored, false);
+  }
+
+  /**
+   * Reports a possible gap if the database has lost the commits before the stored offset. Call it
+   * when no slot can verify that offset.
+   */
+  public void reportUndone(Position stored) throws SQLException {
+    if (stored.isFrom(config)
+        && stored.commitMicros() > 0
+        && store.hasUndone(stored)
+        && !store.precedesDrop(stored)) {
+      store.reportGap(
+          "the stored offset %s lies beyond the WAL that the server has kept, so a restore or promotion has undone commits"
+              .formatted(PgOutput.lsnText(stored.commitLsn())));
+    }
   }
 
   private static boolean isOverALimit(SQLException failure) {

@@ -60,6 +60,12 @@ public interface SlotStore {
   boolean precedesDrop(Position position) throws SQLException;
 
   /**
+   * Whether the server proves, without a slot, that its WAL lacks the commits before a position.
+   * The proof disappears once a checkpoint has passed the position's LSN.
+   */
+  boolean hasUndone(Position position) throws SQLException;
+
+  /**
    * Records in the database that the relay is confirming an LSN. Call this method before every
    * confirmation. Without the record, it would look as if another program had advanced the slot,
    * and the baselines would be void.
