@@ -1,5 +1,7 @@
 package org.outboxconnect.operations.internal.install;
 
+import java.util.stream.Stream;
+import java.util.regex.MatchResult;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
@@ -118,16 +120,18 @@ final class Upgrade {
    * tools otherwise ignore {@code PGOPTIONS}.
    */
   private void passSettings() throws SQLException {
-    String given =
-        SETTING
-            .matcher(context.terminal().environment().getOrDefault("PGOPTIONS", ""))
-            .results()
-            .map(setting -> " -c " + setting.group())
-            .collect(Collectors.joining());
+    String given = settings().map(setting -> " -c " + setting).collect(Collectors.joining());
     if (!given.isEmpty()) {
       PGSimpleDataSource source = database.dataSource().unwrap(PGSimpleDataSource.class);
       source.setOptions(requireNonNullElse(source.getOptions(), "") + given);
     }
+  }
+
+  private Stream<String> settings() {
+    return SETTING
+        .matcher(context.terminal().environment().getOrDefault("PGOPTIONS", ""))
+        .results()
+        .map(MatchResult::group);
   }
 
   private List<Connector> readers(Outbox outbox, ConnectorOptions options) throws SQLException {
@@ -248,6 +252,7 @@ final class Upgrade {
 
   private List<String> conversion() throws SQLException {
     List<String> statements = new ArrayList<>();
+    settings().forEach(setting -> statements.add("SET " + setting + ";"));
     statements.add("SET outbox.recovery_timeout = '%ds';".formatted(control.timeout().toSeconds()));
     for (Outbox outbox : converted) {
       if (needsRepair(outbox)) {
