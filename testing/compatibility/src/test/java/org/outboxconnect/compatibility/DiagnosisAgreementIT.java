@@ -46,7 +46,7 @@ class DiagnosisAgreementIT {
   private static LiveMonitor releasedMonitor;
 
   /** The released facts that the changelog lists as removed. */
-  private static final Pattern REMOVED = Pattern.compile("\\.schema_version=");
+  private static final Pattern REMOVED = Pattern.compile("\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|]\\.fallback");
 
   /** The outputs of one version of the three tools. */
   private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {

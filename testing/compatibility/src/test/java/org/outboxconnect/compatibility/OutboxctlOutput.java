@@ -27,7 +27,7 @@ final class OutboxctlOutput {
   private static final Set<String> OPTIONAL = Set.of("messages", "warnings");
 
   /** The paths of the fields that the changelog lists as removed. */
-  private static final List<String> REMOVED = List.of();
+  private static final List<String> REMOVED = List.of("outboxes[].fallback", "outboxes[].delivered_until", "restored_copies", "safety_copies");
 
   private static final int UNREACHABLE = 3;
 
@@ -92,7 +92,8 @@ final class OutboxctlOutput {
 
   private void recordWithTable(String field, String command) throws Exception {
     record(field, command);
-    tables.put(command, columns(whenReachable(released, command)));
+    // The changelog lists the renamed column.
+    tables.put(command, columns(whenReachable(released, command)).stream().map(name -> name.replace("FALLBACK", "PENDING")).toList());
   }
 
   /** The released output must have {@code field}, which proves that the command found data. */

@@ -58,10 +58,10 @@ final class StatusReport {
       List<String> instances,
       @Nullable Duration delay,
       @Nullable Long pending,
-      @Nullable Long tableBytes,
       long parked,
       long quarantined,
-      @Nullable String problemCode) {}
+      @Nullable String problemCode,
+      @Nullable Long tableBytes) {}
 
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
@@ -169,10 +169,10 @@ final class StatusReport {
               status.instances().stream().map(Object::toString).toList(),
               relay.reportsProgress() ? status.delay().truncatedTo(ChronoUnit.MILLIS) : null,
               backlog.pending(),
-              backlog.tableBytes(),
               status.parked(),
               relay.quarantined(),
-              relay.problemCode()));
+              relay.problemCode(),
+              backlog.tableBytes()));
       List<Finding> found = causes.explain(name, Failing.of(name, status, maxDelay));
       found.forEach(this::add);
       if (!relay.reportsProgress() && !isSpare) {
