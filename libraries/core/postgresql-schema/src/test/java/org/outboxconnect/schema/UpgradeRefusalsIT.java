@@ -1,11 +1,13 @@
 package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -96,12 +98,7 @@ class UpgradeRefusalsIT {
 
   @Test
   void should_not_drop_the_former_objects_while_an_event_exists_only_in_the_slot() throws SQLException {
-    database = TestDatabase.atVersion(18, BEFORE);
-    database.run(
-        CDC,
-        "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-        migration(36));
+    startWithSlot();
     Event.numbered(database.admin(), "outbox_write", 1);
     assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
 
@@ -110,6 +107,56 @@ class UpgradeRefusalsIT {
     
     database.upgrade(36);
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
+  }
+
+  @Test
+  void should_not_convert_beside_a_direct_writer_until_it_is_paused() throws SQLException {
+    startWithSlot();
+    Event.numbered(database.admin(), "outbox_write", 1);
+    database.run("CREATE ROLE direct LOGIN IN ROLE pg_write_all_data");
+    try {
+      assertThatThrownBy(() -> database.upgrade(36))
+          .hasMessageContainingAll("direct can insert and delete", "outbox.no_direct_writes=on");
+
+      database.run("SET outbox.no_direct_writes = on");
+      database.upgrade(36);
+    } finally {
+      database.run("DROP ROLE direct");
+    }
+
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
+  }
+
+  @Test
+  void should_keep_a_parked_event_behind_an_unacknowledged_one_of_its_aggregate()
+      throws SQLException {
+    startWithSlot();
+    Event.numbered(database.admin(), "outbox_write", 1);
+    UUID parked = Event.write(database.admin(), Event.anEvent().withPayload("2")).get(0);
+    database.run(
+        "SELECT outbox_cdc_held_begin('outbox', %s)".formatted(Backlog.SESSION),
+        """
+        SELECT outbox_cdc_hold('outbox', %s, jsonb_build_array(jsonb_build_object(
+          'id', '%s', 'table_name', 'public.outbox', 'lsn', max(lsn), 'hash', 1, 'topic', 't', 'state', 'parked',
+          'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['2'])))
+        FROM pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')
+        WHERE get_byte(data, 0) = ascii('I')"""
+            .formatted(Backlog.SESSION, parked));
+    assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked");
+
+    database.upgrade(36);
+
+    assertThat(database.texts("SELECT state FROM outbox_held")).isEmpty();
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2");
+  }
+
+  private void startWithSlot() throws SQLException {
+    database = TestDatabase.atVersion(18, BEFORE);
+    database.run(
+        CDC,
+        "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        migration(36));
   }
 
   /** Checks that the migration changes nothing, and returns its message and hint. */
