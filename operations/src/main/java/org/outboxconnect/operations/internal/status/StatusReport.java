@@ -214,7 +214,7 @@ final class StatusReport {
    */
   void addOneTable(String name, List<String> connectors, @Nullable Long stayed) {
     outboxes.add(
-        new OutboxRow(name, ONE_TABLE, connectors, List.of(), null, stayed, null, 0, 0, null));
+        new OutboxRow(name, ONE_TABLE, connectors, List.of(), null, stayed, 0, 0, null, null));
   }
 
   /**
