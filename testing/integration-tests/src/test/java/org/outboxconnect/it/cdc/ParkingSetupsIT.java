@@ -67,7 +67,6 @@ class ParkingSetupsIT {
       PIPELINE.createSlot();
       PIPELINE.create(parking.connector(PRESET));
       parking.awaitHeld(2);
-      PIPELINE.awaitEmpty("outbox");
       parking.write("outbox_write", "Table", "a", 3, 10);
       parking.write("outbox_write", "Table", "b", 4, 10);
 
