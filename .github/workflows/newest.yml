@@ -39,7 +39,7 @@ jobs:
       - name: Test the main paths, loss and order
         run: >-
           mvn -B -ntp verify -Pci -pl testing/integration-tests -am -Dfailsafe.failIfNoSpecifiedTests=false
-          -Dit.test=CdcPathIT,PollingPathIT,ParkingIT,SpillIT,RecordBytesIT,ResumeIT,ServerFaultsIT,ParkingFaultsIT,PollingFaultsIT,ExactlyOnceKillsIT
+          -Dit.test=CdcPathIT,PollingPathIT,ParkingIT,HealingIT,SpillIT,RecordBytesIT,ResumeIT,ServerFaultsIT,ParkingFaultsIT,PollingFaultsIT,ExactlyOnceKillsIT
       - name: Test the traces under the agent
         run: >-
           mvn -B -ntp verify -Pci,extended -pl testing/integration-tests,testing/spring-boot-3 -am -Dtest=none
