@@ -172,7 +172,7 @@ same_connector() {
 
 # A spill that has logged in refuses the slot, because no connector has read it.
 reaches_slot() {
-  if "$@" >"$work/spill.log" 2>&1; then fail 'the slot was dropped'; fi
+  if "$@" >"$work/spill.log" 2>&1; then fail 'spill did not refuse the slot'; fi
   quietly grep OutboxCdcSource "$work/spill.log"
 }
 
@@ -428,7 +428,7 @@ done < <(cluster '.managed.roles[] | "\(.name) \(.inRoles | join(","))"')
 load_pod cronjob/orders-cleanup
 quietly "${pod[@]}"
 load_pod cronjob/orders-spill
-reaches_slot "${pod[@]}"
+reaches_slot "${pod[@]/--above=auto/--above=1kB}"
 run_monitor orders 'table="outbox"'
 # Advances the slot as a connector would.
 is_synchronized() {
