@@ -234,7 +234,8 @@ END
 $function$;
 
 -- Step 4. The collected events and the fallback rows have LSNs. Any other pending row is placed before the first of them
--- that has a higher position, or that belongs to its aggregate and has only a later time. Older rows keep their positions.
+-- that has a higher position, or that belongs to its aggregate and has only a later time. Older rows keep their positions
+-- if every undelivered event was in the slot.
 CREATE OR REPLACE FUNCTION pg_temp.outbox_renumber(table_name regclass, retired_after bigint, has_lost_events boolean) RETURNS void
 LANGUAGE plpgsql
 AS $function$
@@ -298,6 +299,7 @@ DECLARE
   collected bigint;
   retained bigint;
   marked bigint;
+  had_fallback_rows boolean;
   seen_after bigint;
 BEGIN
   DELETE FROM pg_temp.upgrade_events;
@@ -313,6 +315,7 @@ BEGIN
   ANALYZE pg_temp.upgrade_events;
 
   FOR entry IN SELECT * FROM outbox_registry WHERE outbox_is_outbox(outbox_table) LOOP
+    had_fallback_rows := EXISTS (SELECT FROM outbox_fallback WHERE outbox_table = entry.outbox_table AND position <= entry.retired_after);
     PERFORM pg_temp.outbox_deduplicate(entry.outbox_table);
     INSERT INTO outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
     SELECT outbox, 0, 0, '0/0'::pg_lsn + row_number() OVER (ORDER BY is_local, order_lsn, number), 0, written_at, id, event
@@ -342,7 +345,7 @@ BEGIN
     IF entry.relay <> 'polling' AND (collected > 0 OR EXISTS (SELECT FROM outbox_fallback WHERE outbox_table = entry.outbox_table)) THEN
       PERFORM pg_temp.outbox_renumber(
         entry.outbox_table, entry.retired_after,
-        EXISTS (SELECT FROM pg_temp.upgrade_events WHERE outbox = entry.outbox_table AND source <> 'slot' AND (source = 'copy' OR seen_after IS NULL)));
+        EXISTS (SELECT FROM pg_temp.upgrade_events WHERE outbox = entry.outbox_table AND source <> 'slot') OR had_fallback_rows);
     END IF;
     EXECUTE format('SELECT count(*) FROM %s WHERE published_at IS NULL AND transient IS NULL AND position <= $1', entry.outbox_table)
     INTO retained USING (SELECT coalesce(min(position) - 1, 9223372036854775807) FROM outbox_fallback WHERE outbox_table = entry.outbox_table);
