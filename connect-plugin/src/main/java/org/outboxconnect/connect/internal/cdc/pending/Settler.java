@@ -28,6 +28,7 @@ public final class Settler {
   private final Ticker ticker;
   private long nextSettlingNanos;
   private volatile long nextTidyNanos;
+  private boolean hasEarlierRows = true;
 
   public Settler(SettleStore store, UnsettledRows rows, Duration tidyInterval, Ticker ticker) {
     this.store = store;
@@ -51,9 +52,18 @@ public final class Settler {
     return isDue;
   }
 
-  /** Whether so many rows wait to be settled that the relay must not read more. */
-  public boolean isBehind() {
-    return rows.collect() >= MAX_ROWS;
+  /**
+   * Whether the relay must not read more, because too many rows wait to be settled, or rows of an
+   * earlier session do. A restore or failover can have given the positions of those rows to other
+   * events, which the relay would then take for sent.
+   */
+  public boolean isBehind() throws SQLException {
+    int acknowledged = rows.collect();
+    if (hasEarlierRows) {
+      settleAll();
+      hasEarlierRows = !rows.isEmpty();
+    }
+    return hasEarlierRows || acknowledged >= MAX_ROWS;
   }
 
   /** Settles the acknowledged rows, and from time to time those that were delivered earlier. */
