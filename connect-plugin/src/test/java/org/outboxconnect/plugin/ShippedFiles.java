@@ -55,10 +55,7 @@ final class ShippedFiles {
   /** Names of all connector JSON files, the base first. */
   static List<String> connectors() throws IOException {
     return Stream.concat(
-            Stream.of(
-                "outbox-cdc.json",
-                "outbox-one-table.json",
-                "outbox-one-table-debezium.json"),
+            Stream.of("outbox-cdc.json", "outbox-one-table.json", "outbox-one-table-debezium.json"),
             ConnectorVariant.all().stream().map(ConnectorVariant::file))
         .toList();
   }

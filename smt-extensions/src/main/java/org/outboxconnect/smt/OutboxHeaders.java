@@ -121,8 +121,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert. Any other record is returned
-   * unchanged.
+   * Returns a new record with headers for an outbox insert. Any other record is returned unchanged.
    *
    * @throws DataException if the row is not a valid outbox row, for example because it lacks a
    *     column or has invalid headers; the same record fails again until the row, the table or the
@@ -167,7 +166,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      // adoptedId is the event's own ID, which differs from that of its row: the event comes from an
+      // adoptedId is the event's own ID, which differs from that of its row: the event comes from
+      // an
       // adopted table, or its ID was taken by a pending row. This SMT replaces the row's UUID with
       // that ID, and adds the header eventId. This record already has both changes, so the SMT has
       // processed it before, and there is nothing left to do.

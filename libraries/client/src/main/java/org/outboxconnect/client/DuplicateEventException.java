@@ -7,9 +7,9 @@ import java.util.UUID;
  * The outbox already contains an event with this ID. The transaction is aborted; the caller must
  * roll back.
  *
- * <p>A full installation on PostgreSQL throws this in mode {@link OutboxMode#RETAINED}, and in every
- * mode if its relay polls the table. Under a CDC relay, a transient event is delivered even if its
- * ID is still pending.
+ * <p>A full installation on PostgreSQL throws this in mode {@link OutboxMode#RETAINED}, and in
+ * every mode if its relay polls the table. Under a CDC relay, a transient event is delivered even
+ * if its ID is still pending.
  *
  * <p>The outbox detects a duplicate ID only while the row of the earlier event exists. In mode
  * {@code RETAINED}, that row exists until housekeeping removes it. Consumers detect duplicates

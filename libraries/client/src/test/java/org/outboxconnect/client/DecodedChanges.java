@@ -16,8 +16,8 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.client.DecodedChange.Kind;
 
 /**
- * What a relay reads from slot {@code outbox}: the rows of committed transactions, in the
- * order of commits, by pgoutput's protocol version 1.
+ * What a relay reads from slot {@code outbox}: the rows of committed transactions, in the order of
+ * commits, by pgoutput's protocol version 1.
  */
 final class DecodedChanges {
 

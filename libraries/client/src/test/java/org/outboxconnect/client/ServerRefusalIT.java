@@ -150,8 +150,7 @@ class ServerRefusalIT {
       connection.commit();
     }
     assertThat(
-            database.query(
-                "SELECT coalesce(headers ->> '__outbox.eventId', id::text) FROM strict"))
+            database.query("SELECT coalesce(headers ->> '__outbox.eventId', id::text) FROM strict"))
         .filteredOn(event.id().toString()::equals)
         .hasSize(3);
 

@@ -13,10 +13,10 @@ final class DebeziumRules {
   private static final String HEARTBEAT_QUERY = "heartbeat.action.query";
 
   /**
-   * The longest heartbeat interval that causes no warning. An idle
-   * slot advances only after a heartbeat and the worker's next offset flush. The monitor reports a
-   * slot that has not advanced for three minutes. This interval plus the worker's default flush
-   * interval stays below those three minutes.
+   * The longest heartbeat interval that causes no warning. An idle slot advances only after a
+   * heartbeat and the worker's next offset flush. The monitor reports a slot that has not advanced
+   * for three minutes. This interval plus the worker's default flush interval stays below those
+   * three minutes.
    */
   private static final long MAX_HEARTBEAT_MILLIS = 60_000;
 

@@ -60,8 +60,7 @@ import picocli.CommandLine.Spec;
 final class BenchCommand implements Callable<Integer> {
 
   private static final List<String> BUILT =
-      List.of(
-          "pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "recovery");
+      List.of("pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "recovery");
   private static final int BACKLOG = 150_000;
   private static final Map<String, Integer> EVENTS =
       Map.ofEntries(

@@ -15,8 +15,7 @@ final class LockedTable implements DelayPhase.Disruption {
     this.schedule = schedule;
     this.locks = locks;
     this.table =
-        schedule.oneOf(
-            List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SLOTS, Table.BASELINES));
+        schedule.oneOf(List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SLOTS, Table.BASELINES));
   }
 
   @Override

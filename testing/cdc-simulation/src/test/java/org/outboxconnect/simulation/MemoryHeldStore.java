@@ -104,7 +104,8 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         .forEach(
             (place, row) -> {
               long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
-              long rank = row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
+              long rank =
+                  row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
               rankOfPlace.put(place, rank);
               highestRank.put(row.aggregate(), Math.max(soFar, rank));
               if (rank < soFar) {

@@ -35,12 +35,7 @@ final class MemoryServer {
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
-      long id,
-      long micros,
-      long startLsn,
-      long endLsn,
-      List<Change> changes,
-      Tables tables) {
+      long id, long micros, long startLsn, long endLsn, List<Change> changes, Tables tables) {
 
     boolean hasIdentityOf(Position position) {
       return id == position.transactionId() && micros == position.commitMicros();
@@ -246,7 +241,9 @@ final class MemoryServer {
         .toList();
   }
 
-  /** The latest that {@code restart_lsn} can be after a crash. PostgreSQL saves the slot with it. */
+  /**
+   * The latest that {@code restart_lsn} can be after a crash. PostgreSQL saves the slot with it.
+   */
   long savedRestartLsn() {
     return slotOnDisk == null ? 0 : restartLsnOf(slotOnDisk);
   }

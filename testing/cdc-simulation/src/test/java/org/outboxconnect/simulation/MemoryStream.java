@@ -21,7 +21,11 @@ final class MemoryStream implements ChangeStream {
   private final MemoryServer server;
   private final ChangeDecoder decoder;
   private final Deque<Message> socket =
-      new ArrayDeque<>(List.of(new Message(0, Wire.OUTBOX), new Message(0, Wire.PARTIAL_OUTBOX), new Message(0, Wire.HEARTBEATS)));
+      new ArrayDeque<>(
+          List.of(
+              new Message(0, Wire.OUTBOX),
+              new Message(0, Wire.PARTIAL_OUTBOX),
+              new Message(0, Wire.HEARTBEATS)));
   private long sentLsn;
 
   MemoryStream(MemoryStore store, Position.Origin origin, long startLsn) {

@@ -45,9 +45,7 @@ record StreamFaults(MemoryServer server, Schedule schedule) {
   private void setPublished(boolean isPublished) {
     if (server.tables().isPublished != isPublished) {
       apply(
-          isPublished
-              ? "repair the publication"
-              : "break the publication",
+          isPublished ? "repair the publication" : "break the publication",
           () ->
               server.update(
                   tables -> {

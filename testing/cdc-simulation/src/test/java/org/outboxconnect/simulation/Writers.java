@@ -10,10 +10,7 @@ final class Writers {
   static final List<String> AGGREGATE_TYPES = List.of("order", "invoice");
   private static final int MAX_OPEN = 3;
 
-  private record Open(
-      MemoryServer.Transaction transaction,
-      int serverStarts,
-      List<Event> events) {}
+  private record Open(MemoryServer.Transaction transaction, int serverStarts, List<Event> events) {}
 
   private final MemoryServer server;
   private final Schedule schedule;
@@ -42,11 +39,7 @@ final class Writers {
   void write() {
     open.removeIf(writer -> writer.serverStarts != server.starts());
     if (open.isEmpty() || (open.size() < MAX_OPEN && schedule.chance(30))) {
-      open.add(
-          new Open(
-              server.begin(),
-              server.starts(),
-              new ArrayList<>()));
+      open.add(new Open(server.begin(), server.starts(), new ArrayList<>()));
     }
     Open writer = schedule.oneOf(open);
     Event event =

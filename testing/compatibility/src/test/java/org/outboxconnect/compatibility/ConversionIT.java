@@ -81,7 +81,8 @@ class ConversionIT {
           if (run == Run.ONCE) {
             pipeline.databases.upgrade();
           } else {
-            assertThat(new KilledUpgrade(pipeline.databases).run()).isGreaterThanOrEqualTo(LEAST_STEPS);
+            assertThat(new KilledUpgrade(pipeline.databases).run())
+                .isGreaterThanOrEqualTo(LEAST_STEPS);
           }
         });
     writeToAll();

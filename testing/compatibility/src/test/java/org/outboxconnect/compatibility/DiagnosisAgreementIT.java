@@ -1,8 +1,5 @@
 package org.outboxconnect.compatibility;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import static java.util.Objects.requireNonNullElse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
@@ -13,12 +10,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,7 +44,9 @@ class DiagnosisAgreementIT {
   private static LiveMonitor releasedMonitor;
 
   /** The released facts that the changelog lists as removed. */
-  private static final Pattern REMOVED = Pattern.compile("\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|]\\.fallback");
+  private static final Pattern REMOVED =
+      Pattern.compile(
+          "\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|]\\.fallback");
 
   /** The outputs of one version of the three tools. */
   private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {
@@ -100,7 +100,11 @@ class DiagnosisAgreementIT {
 
   /** Stages the situation, and returns the first outputs that pass the check. */
   private static Outputs observe(
-      Situation situation, Scene scene, Path outboxctlJar, LiveMonitor monitor, Consumer<Outputs> check)
+      Situation situation,
+      Scene scene,
+      Path outboxctlJar,
+      LiveMonitor monitor,
+      Consumer<Outputs> check)
       throws Exception {
     try {
       for (Situation.Step step : situation.steps) {
@@ -181,7 +185,10 @@ class DiagnosisAgreementIT {
   private static void checkCompatibility(
       SoftAssertions softly, Situation situation, Outputs earlier, Outputs today) {
     Set<String> facts = today.facts();
-    List<String> lost = earlier.facts().stream().filter(fact -> !facts.contains(fact) && !REMOVED.matcher(fact).find()).toList();
+    List<String> lost =
+        earlier.facts().stream()
+            .filter(fact -> !facts.contains(fact) && !REMOVED.matcher(fact).find())
+            .toList();
     softly
         .assertThat(
             lost.stream().filter(f -> situation.withdrawn.stream().noneMatch(f::startsWith)))

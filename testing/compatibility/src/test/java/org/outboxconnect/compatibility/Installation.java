@@ -1,13 +1,13 @@
 package org.outboxconnect.compatibility;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.outboxconnect.schema.SchemaScripts;

@@ -49,7 +49,9 @@ class JavaApiIT {
   private static final String ABSENT_LIBRARIES =
       "(io.debezium|io.micrometer.tracing|io.r2dbc|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
 
-  /** It has lost its metrics, as the changelog says. The upgrade tests start a connector with it. */
+  /**
+   * It has lost its metrics, as the changelog says. The upgrade tests start a connector with it.
+   */
   private static final String ONLY_FOR_CONNECTOR_FILES = "org.outboxconnect.smt.OutboxMessage";
 
   private static final List<JavaApi.Type> STABLE =

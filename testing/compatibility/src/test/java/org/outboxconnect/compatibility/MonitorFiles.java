@@ -78,7 +78,8 @@ final class MonitorFiles {
   }
 
   /** Runs a monitor as role watcher until it has seen the slot, and returns its metrics. */
-  private static String runMonitor(Path jar, String url, String slot, Path folder) throws Exception {
+  private static String runMonitor(Path jar, String url, String slot, Path folder)
+      throws Exception {
     String address = "127.0.0.1:" + FreePorts.next();
     Map<String, String> environment =
         Map.of(

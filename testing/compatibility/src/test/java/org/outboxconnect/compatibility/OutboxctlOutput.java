@@ -1,13 +1,12 @@
 package org.outboxconnect.compatibility;
 
-import java.util.LinkedHashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +26,9 @@ final class OutboxctlOutput {
   private static final Set<String> OPTIONAL = Set.of("messages", "warnings");
 
   /** The paths of the fields that the changelog lists as removed. */
-  private static final List<String> REMOVED = List.of("outboxes[].fallback", "outboxes[].delivered_until", "restored_copies", "safety_copies");
+  private static final List<String> REMOVED =
+      List.of(
+          "outboxes[].fallback", "outboxes[].delivered_until", "restored_copies", "safety_copies");
 
   private static final int UNREACHABLE = 3;
 
@@ -93,7 +94,11 @@ final class OutboxctlOutput {
   private void recordWithTable(String field, String command) throws Exception {
     record(field, command);
     // The changelog lists the renamed column.
-    tables.put(command, columns(whenReachable(released, command)).stream().map(name -> name.replace("FALLBACK", "PENDING")).toList());
+    tables.put(
+        command,
+        columns(whenReachable(released, command)).stream()
+            .map(name -> name.replace("FALLBACK", "PENDING"))
+            .toList());
   }
 
   /** The released output must have {@code field}, which proves that the command found data. */

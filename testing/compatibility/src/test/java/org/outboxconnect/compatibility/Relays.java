@@ -52,9 +52,7 @@ final class Relays {
     connectors.add(presets.apply("outbox-cdc.json"));
     connectors.add(
         tables
-            .apply(
-                Outbox.CUSTOM,
-                reading(Outbox.CUSTOM.slot, presets.apply(presetForMessages)))
+            .apply(Outbox.CUSTOM, reading(Outbox.CUSTOM.slot, presets.apply(presetForMessages)))
             .with("transforms.guard.on.violation", "quarantine")
             .with(GUARD_LIMIT, String.valueOf(Event.PAYLOAD_LIMIT)));
     for (String slot : Outbox.SHARDED.slots()) {
@@ -128,7 +126,8 @@ final class Relays {
 
   /** Keeps names and offsets, and returns when OutboxCdcSource has stored an offset for each. */
   void switchToCurrentPresets() {
-    for (ConnectorFile preset : cdcConnectors(this::current, "outbox-cdc.json", (outbox, file) -> file)) {
+    for (ConnectorFile preset :
+        cdcConnectors(this::current, "outbox-cdc.json", (outbox, file) -> file)) {
       rest().put(preset);
       rest().resume(preset.name());
     }

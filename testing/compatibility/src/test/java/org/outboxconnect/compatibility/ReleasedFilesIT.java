@@ -1,12 +1,12 @@
 package org.outboxconnect.compatibility;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,13 @@ class ReleasedFilesIT {
 
   /** The changelog has an upgrade step for each of these files. */
   private static final Set<String> WITHDRAWN =
-      Set.of("outbox-cdc-partitioned.json", "outbox-cdc-wal-message.json", "outbox-debezium.json", "recovery/repair_slot.sql", "recovery/resend.sql", "recovery/retire_slot.sql");
+      Set.of(
+          "outbox-cdc-partitioned.json",
+          "outbox-cdc-wal-message.json",
+          "outbox-debezium.json",
+          "recovery/repair_slot.sql",
+          "recovery/resend.sql",
+          "recovery/retire_slot.sql");
 
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {

@@ -1,7 +1,7 @@
 package org.outboxconnect.compatibility;
 
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -41,14 +41,15 @@ class ReleasedOptionsIT {
 
   /** The options of deleted mechanisms, each of which has an upgrade step in the changelog. */
   private static final Set<String> REMOVED_OPTIONS =
-      Set.of("outboxctl_audit arg_opts --wait",
-    "outboxctl_config_render --preset debezium",
-    "outboxctl_config_render --preset wal-message",
-    "outboxctl_install --preset debezium",
-    "outboxctl_install --preset wal-message",
-    "outboxctl_install arg_opts --copy-after",
-    "outboxctl_recover flag_opts --delete-resent",
-    "outboxctl_recover flag_opts --no-connector");
+      Set.of(
+          "outboxctl_audit arg_opts --wait",
+          "outboxctl_config_render --preset debezium",
+          "outboxctl_config_render --preset wal-message",
+          "outboxctl_install --preset debezium",
+          "outboxctl_install --preset wal-message",
+          "outboxctl_install arg_opts --copy-after",
+          "outboxctl_recover flag_opts --delete-resent",
+          "outboxctl_recover flag_opts --no-connector");
 
   private final Release release = Release.LATEST;
 

@@ -3,19 +3,12 @@ package org.outboxconnect.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
@@ -23,8 +16,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.process.ChildProcess;
-import org.outboxconnect.testing.RequiredTool;
 
 /** The services of the latest release must work on a new installation of the working tree. */
 @Tag("extended")
@@ -79,8 +70,9 @@ class ReleasedProgramsIT {
 
   private void install() throws Exception {
     if (installer == Installer.OUTBOXCTL) {
-      Outboxctl.Result result = new Outboxctl(Current.outboxctlJar(), Servers.environment(Worker.DATABASE)).run(
-          "install --yes --relay cdc --inbox --schema public");
+      Outboxctl.Result result =
+          new Outboxctl(Current.outboxctlJar(), Servers.environment(Worker.DATABASE))
+              .run("install --yes --relay cdc --inbox --schema public");
       assertThat(result.exitCode()).as("install: %s", result).isZero();
       return;
     }

@@ -151,14 +151,21 @@ abstract class UpgradeIT {
     Database producer = databases.producerAdmin;
     List<StoredRows> tables = new ArrayList<>();
     for (Outbox outbox : Outbox.WITH_SLOTS) {
-      tables.add(StoredRows.read(producer, outbox.qualifiedName(), "true", "position", "published_at"));
+      tables.add(
+          StoredRows.read(producer, outbox.qualifiedName(), "true", "position", "published_at"));
     }
     tables.add(StoredRows.read(producer, Outbox.POLLED.qualifiedName(), "true"));
     tables.add(StoredRows.read(producer, "mail_events_parked", "true"));
     if (hasHeldEvents()) {
       tables.add(
           StoredRows.read(
-              producer, "outbox_held", "state <> 'spilled'", "transaction_id", "relation", "change", "row_position"));
+              producer,
+              "outbox_held",
+              "state <> 'spilled'",
+              "transaction_id",
+              "relation",
+              "change",
+              "row_position"));
       tables.add(StoredRows.read(producer, "outbox_quarantined", "true"));
     }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
@@ -343,7 +350,8 @@ abstract class UpgradeIT {
     assertThat(topics.bytes(quarantined)).doesNotContain(payload);
 
     assertThat(
-            outboxctl("quarantine show --payload --outbox billing.invoice_events " + quarantined.id()))
+            outboxctl(
+                "quarantine show --payload --outbox billing.invoice_events " + quarantined.id()))
         .contains(payload);
   }
 
@@ -390,7 +398,8 @@ abstract class UpgradeIT {
   }
 
   private static String outboxctl(String arguments) throws Exception {
-    Outboxctl.Result result = new Outboxctl(Current.outboxctlJar(), Worker.current().environment()).run(arguments);
+    Outboxctl.Result result =
+        new Outboxctl(Current.outboxctlJar(), Worker.current().environment()).run(arguments);
     assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
     return result.out();
   }

@@ -40,9 +40,7 @@ final class Dispatcher {
     Parking parking = services.parking();
     this.services = services;
     this.holding =
-        parking == null
-            ? null
-            : new Holding(store, config, session, parking, services.ticker());
+        parking == null ? null : new Holding(store, config, session, parking, services.ticker());
     this.settler =
         new Settler(
             store.openSettling(),

@@ -275,8 +275,7 @@ final class Session implements SlotSession {
     try (store) {
       boolean isUndecodable =
           Failures.isUndecodable(failure)
-              || (failure instanceof SlotStore.InactiveSlotException
-                  && streamEndedUndecodable());
+              || (failure instanceof SlotStore.InactiveSlotException && streamEndedUndecodable());
       stop();
       if (isUndecodable) {
         store.slot().recordUndecodable();

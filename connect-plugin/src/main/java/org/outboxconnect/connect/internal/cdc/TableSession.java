@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  * <p>The slot is created only after Kafka has acknowledged a heartbeat that follows the backlog. A
  * slot that was created earlier would retain WAL, and could be invalidated again.
  *
- * <p>While Kafka is stalled, Connect does not poll the task, so the server ends the idle connection.
- * The next poll then fails, and a new session continues with the rows that are still waiting.
+ * <p>While Kafka is stalled, Connect does not poll the task, so the server ends the idle
+ * connection. The next poll then fails, and a new session continues with the rows that are still
+ * waiting.
  */
 final class TableSession implements SlotSession {
 

@@ -211,7 +211,8 @@ class CapturedEventsIT {
   }
 
   @Test
-  void should_start_with_the_message_settings_of_an_earlier_release_and_relay_no_message() throws Exception {
+  void should_start_with_the_message_settings_of_an_earlier_release_and_relay_no_message()
+      throws Exception {
     database.run(
         "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', '{\"id\":\"' || gen_random_uuid()"
             + " || '\",\"aggregate_type\":\"order\",\"aggregate_id\":\"1\",\"event_type\":\"Placed\",\"headers\":{},\"payload\":101}')",

@@ -138,8 +138,7 @@ class PendingRowsIT {
   @Test
   void should_replay_a_row_that_the_table_has_supplied() throws Exception {
     database.dropSlots();
-    database.run(
-        "SELECT outbox_set_relay('cdc')", APPEND.formatted(1));
+    database.run("SELECT outbox_set_relay('cdc')", APPEND.formatted(1));
     try (DrivenCdcTask task = startTask()) {
       task.pollUntil(() -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline = 1"));
       task.await(1);

@@ -103,7 +103,8 @@ class ReadersAgreeIT {
       database.write(table + "_append", LAST, LAST + 6); // for each shard
     }
     // Each reader settles the rows. It streams them nevertheless, because they follow the baseline.
-    assertThat(database.texts("SELECT DISTINCT baseline FROM outbox_baselines")).containsExactly("0");
+    assertThat(database.texts("SELECT DISTINCT baseline FROM outbox_baselines"))
+        .containsExactly("0");
   }
 
   private void change(Connection connection, String table) throws Exception {
@@ -196,8 +197,7 @@ class ReadersAgreeIT {
   private static List<String> read(CdcDatabase database, String slot, String reader)
       throws Exception {
     List<Transformation<SourceRecord>> chain =
-        List.of(
-            configured(new OutboxGuard<>(), Map.of("on.violation", "quarantine")));
+        List.of(configured(new OutboxGuard<>(), Map.of("on.violation", "quarantine")));
     List<Transformation<SourceRecord>> routing =
         List.of(
             configured(new OutboxHeaders<>(), Map.of("cloudevents.source", "/shop")),
@@ -226,13 +226,7 @@ class ReadersAgreeIT {
         () -> !database.has("SELECT 1 FROM pg_replication_slots WHERE active"));
     try (DrivenCdcTask task =
         new DrivenCdcTask(
-            database.settings(
-                key,
-                value,
-                "slot.name",
-                slot,
-                "publication.name",
-                slot))) {
+            database.settings(key, value, "slot.name", slot, "publication.name", slot))) {
       task.confirms = false;
       task.topics =
           change -> {
@@ -260,8 +254,8 @@ class ReadersAgreeIT {
   }
 
   /**
-   * Leaves out the LSN of the previous commit, because only Debezium sees the transactions that have
-   * nothing but a logical decoding message.
+   * Leaves out the LSN of the previous commit, because only Debezium sees the transactions that
+   * have nothing but a logical decoding message.
    */
   private static String describe(SourceRecord record) {
     Map<String, Object> offset = new TreeMap<>(record.sourceOffset());

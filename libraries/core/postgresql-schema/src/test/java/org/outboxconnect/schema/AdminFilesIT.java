@@ -121,7 +121,8 @@ class AdminFilesIT {
   }
 
   @Test
-  void should_keep_the_columns_of_an_adapted_publication_and_add_the_missing_ones() throws Exception {
+  void should_keep_the_columns_of_an_adapted_publication_and_add_the_missing_ones()
+      throws Exception {
     database.run(
         "CREATE PUBLICATION outbox FOR TABLE outbox%s WITH (publish = 'insert')"
             .formatted(
@@ -132,7 +133,9 @@ class AdminFilesIT {
     SchemaScripts.ADMIN.apply(database.admin());
 
     Event.write(database.admin(), anEvent());
-    assertThat(DecodedInserts.next(database.admin()).get(0)).containsKeys("created_at", "headers", "position", "transient").hasSize(major >= 15 ? 9 : 10);
+    assertThat(DecodedInserts.next(database.admin()).get(0))
+        .containsKeys("created_at", "headers", "position", "transient")
+        .hasSize(major >= 15 ? 9 : 10);
   }
 
   @Test
@@ -198,7 +201,7 @@ class AdminFilesIT {
       }
 
       assertThat(DecodedInserts.next(other.admin())).hasSize(1);
-      
+
       other.run("DROP OWNED BY migrator CASCADE");
     }
   }

@@ -7,7 +7,6 @@ import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.List;
-import java.util.UUID;
 
 /** A database whose polled outbox keeps every event that the table {@code app.events} forwards. */
 final class AdoptionFixture implements AutoCloseable {

@@ -31,10 +31,7 @@ class BacklogCostIT {
   private static final String ADMIN_STATUS = "OutboxAdmin.status()";
 
   private static final List<String> OF_OBSERVERS =
-      List.of(
-          "TABLE outbox_status",
-          
-          "SELECT outbox_is_replaying('outbox')");
+      List.of("TABLE outbox_status", "SELECT outbox_is_replaying('outbox')");
 
   private static final List<String> OF_CDC =
       List.of(
@@ -42,9 +39,9 @@ class BacklogCostIT {
           "SELECT outbox_cdc_register('outbox', 'outbox', true)",
           CdcRelay.BEAT,
           "SELECT outbox_cdc_baselines('outbox', 'outbox', true)",
-"SELECT outbox_cdc_tidy('outbox', 2000)",
-"SELECT outbox_cdc_writers('outbox', 'outbox')",
-"SELECT outbox_cdc_confirm('outbox', NULL)",
+          "SELECT outbox_cdc_tidy('outbox', 2000)",
+          "SELECT outbox_cdc_writers('outbox', 'outbox')",
+          "SELECT outbox_cdc_confirm('outbox', NULL)",
           "SELECT outbox_cdc_held_changes('outbox', 0)",
           "SELECT outbox_cdc_held_among('outbox', '{1, -1}')",
           "SELECT outbox_cdc_held_page('outbox', last_place - 6000, 100, 1000000) FROM outbox_held_slots",
@@ -113,10 +110,9 @@ class BacklogCostIT {
         Connection backup = database.connect()) {
       CdcRelay.register(database.admin());
       database.run(
-          "SELECT outbox_cdc_held_begin('outbox', %1$s)"
-              .formatted(Backlog.SESSION),
+          "SELECT outbox_cdc_held_begin('outbox', %1$s)".formatted(Backlog.SESSION),
           "VACUUM ANALYZE");
-      for (String table : List.of("outbox",  "outbox_held")) {
+      for (String table : List.of("outbox", "outbox_held")) {
         database.run("ALTER TABLE " + table + " SET (autovacuum_enabled = off)");
       }
       Sql.run(backup, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");

@@ -13,8 +13,6 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class BookmarksIT {
 
-  
-
   @Test
   void should_pass_no_waiting_row_of_a_polled_outbox_in_a_seeded_sequence() throws Exception {
     String write = Backlog.write("outbox_write", 1);
@@ -44,33 +42,25 @@ class BookmarksIT {
             .isEmpty();
       }
       assertThat(starts).hasSizeGreaterThan(10);
-
-      
     }
   }
 
   @Test
   @Tag("extended")
   void should_mark_estimates_and_see_events_that_are_held_after_a_drain() throws Exception {
-    String counts =
-        "SELECT  round(parked_events, -4), parked_events_estimated FROM outbox_status";
+    String counts = "SELECT  round(parked_events, -4), parked_events_estimated FROM outbox_status";
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(18)) {
-      database.run(
-          "SELECT outbox_cdc_held_begin('outbox', %1$s)"
-              .formatted(Backlog.SESSION));
+      database.run("SELECT outbox_cdc_held_begin('outbox', %1$s)".formatted(Backlog.SESSION));
       Backlog.PARKED.create(database, 20_000);
       assertThat(database.texts(counts)).containsExactly("20000|t");
 
       Backlog.PARKED.drain(database);
       CdcRelay.register(database.admin());
       CdcRelay.register(database.admin());
-      assertThat(database.texts("SELECT outbox_first_held('outbox')"))
-          .containsExactly("infinity");
+      assertThat(database.texts("SELECT outbox_first_held('outbox')")).containsExactly("infinity");
       Backlog.PARKED.create(database, 1);
 
-      assertThat(
-              database.texts(
-                  "SELECT parked_events, parked_events_estimated FROM outbox_status"))
+      assertThat(database.texts("SELECT parked_events, parked_events_estimated FROM outbox_status"))
           .containsExactly("1|f");
     }
   }

@@ -46,7 +46,7 @@ class BothFormsIT {
     PLAIN("insert .*__outbox.eventId"),
     MISSING_SLOT("row ", "SELECT pg_drop_replication_slot('outbox')"),
     POLLING("row ", "SELECT outbox_set_relay('polling')"),
-    
+
     TOPICS_AND_BINARY(
         "insert .*\"topic\": \"orders\"",
         "SELECT outbox_allow_binary(), outbox_allow_topics('{orders, audit.*}')"),
@@ -60,7 +60,7 @@ class BothFormsIT {
           RETURN NEW;
         END $$""",
         "CREATE TRIGGER meddle BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION meddle()"),
-    
+
     CHANGED_CONSTRAINTS(
         "error 23514.*own_rule",
         "ALTER TABLE outbox DROP CONSTRAINT outbox_event_type_not_blank",
@@ -184,7 +184,9 @@ class BothFormsIT {
     return random.nextInt(5) > 0 ? choices[0] : anyOf(random, choices);
   }
 
-  /** Replaces the kind of statement, generated IDs, and times with their length in a decoded row. */
+  /**
+   * Replaces the kind of statement, generated IDs, and times with their length in a decoded row.
+   */
   private static String withoutChance(String result) {
     return result
         .replace("cannot execute SELECT", "cannot execute INSERT")

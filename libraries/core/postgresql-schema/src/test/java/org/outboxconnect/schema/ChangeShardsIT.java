@@ -21,7 +21,8 @@ class ChangeShardsIT {
         Connection service = database.connectAs("outbox_writer")) {
       Event.numbered(service, "outbox_write", 1);
       Event.numbered(service, "outbox_append", 2);
-      database.run("SELECT pg_drop_replication_slot(slot) FROM outbox_give_up_slots('outbox') AS slot");
+      database.run(
+          "SELECT pg_drop_replication_slot(slot) FROM outbox_give_up_slots('outbox') AS slot");
       Event.numbered(service, "outbox_write", 3);
       database.run(Shards.create(next));
       Event.numbered(service, "outbox_write", 4);

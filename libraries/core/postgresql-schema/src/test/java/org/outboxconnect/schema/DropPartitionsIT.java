@@ -68,7 +68,9 @@ class DropPartitionsIT extends DatabasePerTest {
   @Test
   void should_ignore_the_slots_that_a_scheduled_job_still_names() throws Exception {
     outbox.insert("2025-01-01", false);
-    assertThat(database.texts("SELECT partition, kept_because FROM outbox_expired_partitions('daily', '0', '{missing}')"))
+    assertThat(
+            database.texts(
+                "SELECT partition, kept_because FROM outbox_expired_partitions('daily', '0', '{missing}')"))
         .containsExactly("daily_p20250101|" + UNPUBLISHED + "1");
 
     outbox.markAllPublished();
@@ -96,8 +98,7 @@ class DropPartitionsIT extends DatabasePerTest {
 
       outbox.makeDay("2025-01-01");
       assertThatThrownBy(
-              () ->
-                  Sql.run(other, "SELECT outbox_drop_partition('daily', 'daily_p20250101')"))
+              () -> Sql.run(other, "SELECT outbox_drop_partition('daily', 'daily_p20250101')"))
           .hasMessageContaining("expected READ COMMITTED");
     }
   }

@@ -140,7 +140,8 @@ class ForeignNamesIT {
 
       SchemaScripts.ADMIN.apply(database.admin());
 
-      assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).containsExactly("outbox");
+      assertThat(database.texts("SELECT slot_name FROM outbox_baselines"))
+          .containsExactly("outbox");
     }
   }
 

@@ -33,7 +33,8 @@ class HeldEventsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"outbox_append", "outbox_write"})
-  void should_neither_settle_nor_offer_a_held_row_until_it_is_delivered(String function) throws Exception {
+  void should_neither_settle_nor_offer_a_held_row_until_it_is_delivered(String function)
+      throws Exception {
     start(TestDatabase.withOutboxAndSlot(18));
     database.run(append(1).replace("outbox_append", function), append(2));
     hold("outbox", 1, "parked");
@@ -43,7 +44,8 @@ class HeldEventsIT {
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).isEmpty();
     assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("1");
-    assertThat(database.texts("SELECT payload, published_at FROM outbox")).containsExactly("1|null");
+    assertThat(database.texts("SELECT payload, published_at FROM outbox"))
+        .containsExactly("1|null");
 
     outcome(1, "delivered");
 
@@ -61,7 +63,8 @@ class HeldEventsIT {
     SchemaScripts.ADMIN.apply(created.admin());
     start(created);
     for (int number = 1; number <= 2; number++) {
-      database.run(DailyOutbox.insertAt("2025-01-01", false)
+      database.run(
+          DailyOutbox.insertAt("2025-01-01", false)
               .replace("outbox_uuidv7()", "'" + id(number) + "'"));
     }
     hold("daily", 1, "parked");
@@ -157,7 +160,7 @@ class HeldEventsIT {
   void should_refuse_to_change_the_shards_while_an_event_is_held() throws Exception {
     start(TestDatabase.withOutboxAndSlot(18));
     hold("outbox", 1, "parked");
-    
+
     assertThatThrownBy(() -> database.run(Shards.create(2))).hasMessageContaining("held");
 
     database.run("SELECT outbox_discard('{%s}')".formatted(id(1)), Shards.create(2));

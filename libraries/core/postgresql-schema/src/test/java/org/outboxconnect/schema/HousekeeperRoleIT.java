@@ -48,7 +48,8 @@ class HousekeeperRoleIT {
   void should_clean_up_the_rows_that_the_relay_has_marked() throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
       anEvent().callOne(database.admin(), "outbox_append");
-      assertThat(Sql.texts(scheduler, "SELECT outbox_mark_published(), outbox_cleanup('0')")).containsExactly("0|0");
+      assertThat(Sql.texts(scheduler, "SELECT outbox_mark_published(), outbox_cleanup('0')"))
+          .containsExactly("0|0");
       CdcRelay.deliver(database.admin());
 
       assertThat(Sql.texts(scheduler, "SELECT outbox_cleanup('0')")).containsExactly("1");
@@ -71,8 +72,8 @@ class HousekeeperRoleIT {
         "SELECT nextval('outbox_position_seq')",
         "SELECT outbox_write('Order', '42', 'OrderPlaced', '{}')",
         "SELECT outbox_give_up_slots('outbox')",
-"SELECT outbox_start_baselines('outbox')",
-"SELECT outbox_cdc_settle('outbox', 'public.outbox', '{}', '{}', '{}')",
+        "SELECT outbox_start_baselines('outbox')",
+        "SELECT outbox_cdc_settle('outbox', 'public.outbox', '{}', '{}', '{}')",
       })
   void should_not_let_the_housekeeper_do_anything_else(String statement) throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
@@ -86,7 +87,7 @@ class HousekeeperRoleIT {
         "SELECT outbox_cleanup('0')",
         "SELECT outbox_mark_published()",
         "SELECT outbox_give_up_slots('outbox')",
-"SELECT * FROM outbox_baselines",
+        "SELECT * FROM outbox_baselines",
         "SELECT outbox_relay_obstacle()",
       })
   void should_let_nobody_else_keep_house(String statement) throws Exception {

@@ -48,7 +48,9 @@ class LoadedRowsIT {
         "SELECT setval('daily_position_seq', 6000)");
 
     assertThat(DecodedInserts.next(database.admin())).isEmpty();
-    assertThat(database.texts("SELECT positions FROM outbox_cdc_pending('outbox', 'daily', 0, 6000, '{}', 10)"))
+    assertThat(
+            database.texts(
+                "SELECT positions FROM outbox_cdc_pending('outbox', 'daily', 0, 6000, '{}', 10)"))
         .containsExactly("{5000,5001,5002,5003,5004}");
   }
 }

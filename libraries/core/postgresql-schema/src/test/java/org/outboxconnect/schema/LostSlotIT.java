@@ -32,7 +32,8 @@ class LostSlotIT extends DatabasePerTest {
   }
 
   @Test
-  void should_let_the_connector_recreate_a_slot_unless_it_was_dropped_for_good() throws SQLException {
+  void should_let_the_connector_recreate_a_slot_unless_it_was_dropped_for_good()
+      throws SQLException {
     assertThat(database.texts(GIVE_UP)).containsExactly("outbox");
     database.dropSlot();
     assertThat(database.texts(GIVE_UP)).isEmpty();
@@ -76,7 +77,8 @@ class LostSlotIT extends DatabasePerTest {
   void should_replace_an_undecodable_slot_and_lose_no_event() throws SQLException {
     database.run("DROP PUBLICATION outbox");
     Event.numbered(database.admin(), "outbox_write", 2);
-    database.run(SchemaScripts.ADMIN.scripts().get(1).text(), "SELECT outbox_cdc_undecodable('outbox')");
+    database.run(
+        SchemaScripts.ADMIN.scripts().get(1).text(), "SELECT outbox_cdc_undecodable('outbox')");
     assertThat(database.texts(FAULT)).containsExactly("slot_undecodable");
 
     assertDeliveredAfterRepair();
@@ -89,7 +91,8 @@ class LostSlotIT extends DatabasePerTest {
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2");
     assertThat(CdcRelay.deliver(database.admin())).containsExactly("3");
-    assertThat(database.texts("SELECT problem, possible_gap, pending_rows FROM outbox_status")).containsExactly("null|null|0");
+    assertThat(database.texts("SELECT problem, possible_gap, pending_rows FROM outbox_status"))
+        .containsExactly("null|null|0");
   }
 
   @ParameterizedTest
@@ -101,7 +104,8 @@ class LostSlotIT extends DatabasePerTest {
     "CREATEROLE IN ROLE outbox_owner, false",
     "SUPERUSER, false"
   })
-  void should_refuse_to_spill_and_report_a_gap_only_beside_a_direct_writer(String attributes, boolean isDirect) throws SQLException {
+  void should_refuse_to_spill_and_report_a_gap_only_beside_a_direct_writer(
+      String attributes, boolean isDirect) throws SQLException {
     database.run("CREATE ROLE direct LOGIN " + attributes);
     try {
       String obstacle = database.texts(SPILL).get(0);
@@ -137,7 +141,10 @@ class LostSlotIT extends DatabasePerTest {
       assertThat(Sql.texts(relay, "SELECT outbox_spill_obstacle('second')")).doesNotContain("null");
 
       Sql.run(relay, "SELECT outbox_note_spill_check('outbox')");
-      assertThat(Sql.texts(relay, "SELECT slot_name FROM outbox_slots WHERE spill_checked_at IS NOT NULL")).containsExactly("outbox");
+      assertThat(
+              Sql.texts(
+                  relay, "SELECT slot_name FROM outbox_slots WHERE spill_checked_at IS NOT NULL"))
+          .containsExactly("outbox");
 
       database.run("SELECT outbox_set_relay('unknown')");
       assertThat(Sql.texts(relay, SPILL)).doesNotContain("null");

@@ -68,13 +68,20 @@ class OddNamesIT {
         .containsExactly("1", "2", "1", "2", "1", "2");
     assertThat(Sql.texts(database.admin(), INSERTS, PUBLICATION)).hasSize(6);
     assertThat(database.texts("SELECT id FROM public.outbox")).isEmpty();
-    assertThat(database.texts("SELECT %s.%s() ->> 'publication'".formatted(quoted(schema), quoted(table + "_names"))))
+    assertThat(
+            database.texts(
+                "SELECT %s.%s() ->> 'publication'"
+                    .formatted(quoted(schema), quoted(table + "_names"))))
         .containsExactly(PUBLICATION.substring(1, PUBLICATION.length() - 1));
     Sql.texts(
         database.admin(),
-        "SELECT outbox_cdc_settle('odd', ?, array_agg(position), array_agg(id), '{}') FROM " + outbox,
+        "SELECT outbox_cdc_settle('odd', ?, array_agg(position), array_agg(id), '{}') FROM "
+            + outbox,
         schema + "." + table);
-    assertThat(database.texts("SELECT payload FROM %s WHERE published_at IS NOT NULL ORDER BY position".formatted(outbox)))
+    assertThat(
+            database.texts(
+                "SELECT payload FROM %s WHERE published_at IS NOT NULL ORDER BY position"
+                    .formatted(outbox)))
         .containsExactly("1", "2"); // those of _append
   }
 

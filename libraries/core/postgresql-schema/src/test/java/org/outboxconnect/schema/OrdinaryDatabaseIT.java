@@ -14,8 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("extended")
 class OrdinaryDatabaseIT {
 
-  
-
   /** Lists each table and TOAST table that vacuum would truncate, among those of the pattern. */
   private static final String TRUNCATED =
       """
@@ -49,8 +47,7 @@ class OrdinaryDatabaseIT {
     String emptying =
         "outbox(_parked|_heartbeat|_held)?|(chosen|later|daily).*|inbox_(p[0-9]+|default|attempt)";
     assertThat(database.texts(TRUNCATED.formatted(emptying)))
-        .containsExactly("chosen",  "outbox_held", "outbox_held toast");
-    
+        .containsExactly("chosen", "outbox_held", "outbox_held toast");
   }
 
   @ParameterizedTest

@@ -77,8 +77,9 @@ class OutboxCreateIT {
     assertThat(DecodedInserts.next(database.admin(), "bank", "bank"))
         .extracting(row -> row.get("payload"))
         .containsExactly("2", "3");
-    
-    String settle = "SELECT outbox_cdc_settle('bank', '%1$s', array_agg(position), array_agg(id), '{}') FROM %1$s";
+
+    String settle =
+        "SELECT outbox_cdc_settle('bank', '%1$s', array_agg(position), array_agg(id), '{}') FROM %1$s";
     database.run(settle.formatted("shop.events"), settle.formatted("bank.events"));
 
     assertThat(database.texts("SELECT payload FROM shop.events")).containsExactly("1");

@@ -47,10 +47,12 @@ class OutboxWriteIT {
   }
 
   @Test
-  void should_leave_a_transient_row_and_one_decoded_insert_when_the_transaction_commits() throws Exception {
+  void should_leave_a_transient_row_and_one_decoded_insert_when_the_transaction_commits()
+      throws Exception {
     Event.write(database.admin(), anEvent().withId(ID).withHeaders("{\"a\": 1}"));
 
-    assertThat(database.texts("SELECT id, transient, published_at FROM outbox")).containsExactly(ID + "|t|null");
+    assertThat(database.texts("SELECT id, transient, published_at FROM outbox"))
+        .containsExactly(ID + "|t|null");
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
         .satisfies(

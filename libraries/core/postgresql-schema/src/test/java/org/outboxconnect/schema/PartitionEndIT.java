@@ -14,7 +14,6 @@ import org.postgresql.PGConnection;
 @OldestInSoak
 class PartitionEndIT extends DatabasePerTest {
 
-
   private DailyOutbox outbox;
 
   @BeforeEach
@@ -24,7 +23,7 @@ class PartitionEndIT extends DatabasePerTest {
 
   @Test
   void should_wait_for_a_transaction_that_began_before_the_end() throws Exception {
-    
+
     try (Connection late = database.connect()) {
       late.setAutoCommit(false);
       Sql.run(late, "SELECT 1");

@@ -35,7 +35,10 @@ class PartitionHousekeepingIT extends DatabasePerTest {
     outbox.insert("2025-01-01", false);
     Event.call(database.admin(), "daily_emit", anEvent());
     List<Map<String, String>> rows = DecodedInserts.next(database.admin());
-    assertThat(outbox.drop("{outbox}")).singleElement().asString().startsWith(KEPT + "it holds rows that are not known to be published");
+    assertThat(outbox.drop("{outbox}"))
+        .singleElement()
+        .asString()
+        .startsWith(KEPT + "it holds rows that are not known to be published");
 
     if (isLost) {
       database.dropSlot();

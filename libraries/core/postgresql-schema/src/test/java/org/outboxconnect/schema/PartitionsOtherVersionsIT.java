@@ -33,8 +33,7 @@ class PartitionsOtherVersionsIT {
       assertThat(outbox.drop("{outbox}"))
           .singleElement()
           .asString()
-          .contains(
-              "not known to be published, the first at position 3");
+          .contains("not known to be published, the first at position 3");
       outbox.markAllPublished();
       assertThat(outbox.drop("{outbox}")).isEqualTo(List.of("Dropped partition daily_p20250101."));
     }

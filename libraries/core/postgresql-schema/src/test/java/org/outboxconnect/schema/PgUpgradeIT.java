@@ -11,7 +11,7 @@ import org.outboxconnect.testing.UpgradableCluster;
 
 /** A real pg_upgrade, before which the slot is dropped for good. */
 @Tag("extended")
-@RequiredTool({ "postgres-17", "postgres-18"})
+@RequiredTool({"postgres-17", "postgres-18"})
 class PgUpgradeIT {
 
   @Test
@@ -24,7 +24,9 @@ class PgUpgradeIT {
         Event.numbered(before, "outbox_write", IntStream.range(0, 25).toArray());
         Event.numbered(before, "outbox_emit", IntStream.range(25, 50).toArray());
         Sql.run(before, "SELECT outbox_beat()");
-        Sql.run(before, "SELECT pg_drop_replication_slot(slot) FROM outbox_give_up_slots('outbox') AS slot");
+        Sql.run(
+            before,
+            "SELECT pg_drop_replication_slot(slot) FROM outbox_give_up_slots('outbox') AS slot");
         Event.numbered(before, "outbox_append", 50);
       }
 
@@ -37,7 +39,8 @@ class PgUpgradeIT {
         CdcRelay.register(after);
         Event.numbered(after, "outbox_write", 52);
 
-        assertThat(Sql.texts(after, "SELECT pending_rows, problem FROM outbox_status")).containsExactly("53|null");
+        assertThat(Sql.texts(after, "SELECT pending_rows, problem FROM outbox_status"))
+            .containsExactly("53|null");
         assertThat(CdcRelay.deliverFromTable(after))
             .isEqualTo(IntStream.range(0, 52).mapToObj(Integer::toString).toList());
         assertThat(DecodedInserts.next(after))

@@ -29,7 +29,8 @@ class ReadmeIT {
             .filter(block -> List.of("shell", "sql").contains(block.language()))
             .toList();
     try (WorkFolder folder = WorkFolder.create();
-        PostgresServer server = PostgresServer.builder().setting("outbox.shared_roles", "off").start(folder)) {
+        PostgresServer server =
+            PostgresServer.builder().setting("outbox.shared_roles", "off").start(folder)) {
       server.createDatabase("shop");
       for (Block block : blocks) {
         run(
@@ -41,7 +42,6 @@ class ReadmeIT {
         assertThat(DecodedInserts.next(superuser))
             .extracting(row -> row.get("event_type") + row.get("headers"))
             .containsExactly("OrderPlaced{}", "OrderPlaced{\"schema\": \"2\"}", "OrderPaid{}");
-        
       }
       assertRoles(server);
     }

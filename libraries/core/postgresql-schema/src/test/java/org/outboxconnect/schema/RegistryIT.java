@@ -120,7 +120,8 @@ class RegistryIT {
   }
 
   @Test
-  void should_take_the_age_from_an_acknowledged_heartbeat_and_prune_the_older_ones() throws SQLException {
+  void should_take_the_age_from_an_acknowledged_heartbeat_and_prune_the_older_ones()
+      throws SQLException {
     database.run(Shards.create(2));
     SchemaScripts.ADMIN.apply(admin);
     String hours =
@@ -169,7 +170,9 @@ class RegistryIT {
   void should_report_the_pending_rows_and_the_size_of_the_table() throws SQLException {
     database.run("SELECT outbox_set_relay('cdc')", Backlog.write("outbox_write", 12_000));
 
-    assertThat(database.texts("SELECT pending_rows, table_bytes = pg_total_relation_size('outbox'), fallback_rows, fallback_age FROM outbox_status"))
+    assertThat(
+            database.texts(
+                "SELECT pending_rows, table_bytes = pg_total_relation_size('outbox'), fallback_rows, fallback_age FROM outbox_status"))
         .containsExactly("12000|t|0|null");
   }
 
@@ -181,7 +184,8 @@ class RegistryIT {
 
     database.run("UPDATE outbox SET created_at = now() - interval '11 minutes'");
 
-    assertThat(database.texts("SELECT problem_code FROM outbox_status")).containsExactly("relay_unknown");
+    assertThat(database.texts("SELECT problem_code FROM outbox_status"))
+        .containsExactly("relay_unknown");
   }
 
   @Test

@@ -43,8 +43,8 @@ class RelayObstacleIT {
         "no slot                            | false | SELECT pg_drop_replication_slot('outbox')",
         "a temporary slot                   | false | SELECT pg_drop_replication_slot('outbox'); SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', true)"
       })
-  void should_keep_the_rows_and_report_the_obstacle(
-      String state, boolean isRelayed, String change) throws SQLException {
+  void should_keep_the_rows_and_report_the_obstacle(String state, boolean isRelayed, String change)
+      throws SQLException {
     database.run(change);
     Event.write(database.admin(), anEvent());
     Event.call(database.admin(), "outbox_emit", anEvent());

@@ -41,8 +41,11 @@ class ReplayIT {
       Sql.run(housekeeper, "UPDATE outbox SET published_at = NULL");
     }
 
-    assertThat(database.texts("SELECT headers ->> '__outbox.eventId' FROM outbox WHERE published_at IS NULL ORDER BY position"))
-        .hasSize(3).isEqualTo(ids);
+    assertThat(
+            database.texts(
+                "SELECT headers ->> '__outbox.eventId' FROM outbox WHERE published_at IS NULL ORDER BY position"))
+        .hasSize(3)
+        .isEqualTo(ids);
     assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2", "3");
     assertThat(database.texts("SELECT DISTINCT headers FROM outbox")).containsExactly("{}");
   }
@@ -57,7 +60,10 @@ class ReplayIT {
 
     database.run("UPDATE daily SET published_at = NULL WHERE payload = '1'");
 
-    assertThat(database.texts("SELECT payload FROM daily WHERE published_at IS NULL ORDER BY position")).containsExactly("2", "1");
+    assertThat(
+            database.texts(
+                "SELECT payload FROM daily WHERE published_at IS NULL ORDER BY position"))
+        .containsExactly("2", "1");
   }
 
   @Test
@@ -85,8 +91,11 @@ class ReplayIT {
 
     assertThat(database.texts(STEP)).containsExactly("2");
 
-    assertThat(database.texts("SELECT headers ->> 'outboxReplayId', headers ->> 'outboxReplayFor' FROM outbox WHERE transient"))
-        .hasSize(2).containsOnly(replay + "|a'b");
+    assertThat(
+            database.texts(
+                "SELECT headers ->> 'outboxReplayId', headers ->> 'outboxReplayFor' FROM outbox WHERE transient"))
+        .hasSize(2)
+        .containsOnly(replay + "|a'b");
     assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2");
     assertThat(database.texts(ROWS)).isEqualTo(before);
     assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
@@ -136,7 +145,8 @@ class ReplayIT {
 
     assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
         .hasMessageContaining("too large for the replay headers");
-    assertThatThrownBy(() -> database.run(unmark)).hasMessageContaining("outbox_key_and_headers_size");
+    assertThatThrownBy(() -> database.run(unmark))
+        .hasMessageContaining("outbox_key_and_headers_size");
     database.run(
         "UPDATE outbox SET headers = '{}'",
         "CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",

@@ -107,9 +107,15 @@ class ReusedIdIT extends DatabasePerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"PRIMARY KEY (id, aggregate_type)", "PRIMARY KEY (id) DEFERRABLE", "PRIMARY KEY (position)"})
+  @ValueSource(
+      strings = {
+        "PRIMARY KEY (id, aggregate_type)",
+        "PRIMARY KEY (id) DEFERRABLE",
+        "PRIMARY KEY (position)"
+      })
   void should_write_when_the_owner_has_changed_the_primary_key(String key) throws SQLException {
-    database.run("ALTER TABLE outbox DROP CONSTRAINT outbox_pkey, ADD " + key, "SELECT outbox_regenerate()");
+    database.run(
+        "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey, ADD " + key, "SELECT outbox_regenerate()");
 
     Way.WRITE.send(database.admin(), anEvent());
     Way.WRITE_ONE.send(database.admin(), anEvent());
@@ -126,7 +132,8 @@ class ReusedIdIT extends DatabasePerTest {
     event(3).callOne(database.admin(), "daily_emit");
     database.run("COMMIT");
 
-    assertThat(database.texts(ROWS.formatted("daily"))).containsExactly(1 + KEPT, 2 + RENAMED, 3 + RENAMED);
+    assertThat(database.texts(ROWS.formatted("daily")))
+        .containsExactly(1 + KEPT, 2 + RENAMED, 3 + RENAMED);
   }
 
   @Test
@@ -137,16 +144,27 @@ class ReusedIdIT extends DatabasePerTest {
         "CALL outbox_adopt('events', aggregate_type => 'order', send_unpublished => true)");
 
     for (int payload = 1; payload <= 2; payload++) {
-      database.run("INSERT INTO events (id, payload) VALUES ('%s', '%d'); DELETE FROM events".formatted(ID, payload));
+      database.run(
+          "INSERT INTO events (id, payload) VALUES ('%s', '%d'); DELETE FROM events"
+              .formatted(ID, payload));
     }
 
-    assertThat(database.texts("SELECT payload, coalesce(headers ->> '__outbox.eventId', id::text) FROM outbox ORDER BY position"))
+    assertThat(
+            database.texts(
+                "SELECT payload, coalesce(headers ->> '__outbox.eventId', id::text) FROM outbox ORDER BY position"))
         .containsExactly("1|" + ID, "2|" + ID);
   }
 
   @ParameterizedTest
-  @CsvSource({"cdc, APPEND", "cdc, APPEND_ONE", "polling, WRITE", "polling, WRITE_ONE", "polling, EMIT"})
-  void should_refuse_the_event_when_its_row_would_be_retained(String relay, Way way) throws SQLException {
+  @CsvSource({
+    "cdc, APPEND",
+    "cdc, APPEND_ONE",
+    "polling, WRITE",
+    "polling, WRITE_ONE",
+    "polling, EMIT"
+  })
+  void should_refuse_the_event_when_its_row_would_be_retained(String relay, Way way)
+      throws SQLException {
     database.run("SELECT outbox_set_relay('%s')".formatted(relay));
     way.send(database.admin(), event(1));
 
@@ -166,7 +184,10 @@ class ReusedIdIT extends DatabasePerTest {
   }
 
   private static Event event(int payload) {
-    return anEvent().withId(ID).withPayload(Integer.toString(payload)).withHeaders("{\"a\": \"b\"}");
+    return anEvent()
+        .withId(ID)
+        .withPayload(Integer.toString(payload))
+        .withHeaders("{\"a\": \"b\"}");
   }
 
   private static List<String> rows() throws SQLException {

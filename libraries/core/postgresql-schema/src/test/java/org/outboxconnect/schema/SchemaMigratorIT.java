@@ -61,7 +61,9 @@ class SchemaMigratorIT {
   @Test
   void should_install_at_most_240_routines_and_22_tables() throws Exception {
     try (TestDatabase database = TestDatabase.withOutbox(18)) {
-      assertThat(database.texts("SELECT name FROM outbox_installed_objects() WHERE routine IS NOT NULL"))
+      assertThat(
+              database.texts(
+                  "SELECT name FROM outbox_installed_objects() WHERE routine IS NOT NULL"))
           .hasSizeBetween(1, 240);
       assertThat(database.texts("SELECT tablename FROM pg_tables WHERE schemaname = 'public'"))
           .hasSizeBetween(1, 22);

@@ -31,7 +31,9 @@ class SchemaSourcesIT {
   private static final SchemaSources INBOX = new SchemaSources(Readme.ROOT, SchemaPart.INBOX);
 
   /** The last outbox and inbox migration of each release. */
-  private static final int[][] RELEASES = {{4, 5}, {11, 6}, {14, 7}, {18, 7}, {19, 7}, {23, 7}, {28, 9}, {32, 10}};
+  private static final int[][] RELEASES = {
+    {4, 5}, {11, 6}, {14, 7}, {18, 7}, {19, 7}, {23, 7}, {28, 9}, {32, 10}
+  };
 
   private static final Path WRITE_FUNCTIONS =
       Readme.ROOT.resolve("schema/generated/write_functions.sql");
@@ -129,8 +131,7 @@ class SchemaSourcesIT {
     try (TestDatabase database = TestDatabase.empty(18)) {
       database.run(OUTBOX.installation());
       for (String change :
-          List.of(
-              "SELECT outbox_set_relay('cdc')", "SELECT outbox_set_relay('polling')")) {
+          List.of("SELECT outbox_set_relay('cdc')", "SELECT outbox_set_relay('polling')")) {
         database.run(change);
         parts.add("-- ===== After: " + change + "\n");
         database

@@ -44,7 +44,8 @@ class SettlingIT extends DatabasePerTest {
   }
 
   @Test
-  void should_keep_a_later_row_with_the_same_id_when_an_event_is_settled_twice() throws SQLException {
+  void should_keep_a_later_row_with_the_same_id_when_an_event_is_settled_twice()
+      throws SQLException {
     Event event = anEvent().withId(UUID.randomUUID());
     Event.write(database.admin(), event.withPayload("1"));
     List<Map<String, String>> first = DecodedInserts.next(database.admin());
@@ -66,14 +67,17 @@ class SettlingIT extends DatabasePerTest {
 
     assertThat(rows).hasSize(1);
     assertThat(database.texts(ROWS)).containsExactly("1|f");
-    assertThat(database.texts("SELECT * FROM outbox_cdc_baselines('second', 'outbox', true)")).isEmpty();
+    assertThat(database.texts("SELECT * FROM outbox_cdc_baselines('second', 'outbox', true)"))
+        .isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"RETURN NULL", "RAISE 'secret'"})
-  void should_not_resend_a_row_that_a_trigger_keeps_and_delete_it_later(String body) throws SQLException {
+  void should_not_resend_a_row_that_a_trigger_keeps_and_delete_it_later(String body)
+      throws SQLException {
     database.run(
-        "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN %s; END$$".formatted(body),
+        "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN %s; END$$"
+            .formatted(body),
         "CREATE TRIGGER keep BEFORE DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION keep()");
     Event.numbered(database.admin(), "outbox_write", 1);
     assertThat(CdcRelay.deliver(database.admin())).containsExactly("1");
@@ -81,7 +85,10 @@ class SettlingIT extends DatabasePerTest {
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).isEmpty();
     assertThat(database.texts(ROWS)).containsExactly("1|f");
-    assertThat(database.texts("SELECT reason FROM outbox_unsettled")).singleElement().asString().doesNotContain("secret");
+    assertThat(database.texts("SELECT reason FROM outbox_unsettled"))
+        .singleElement()
+        .asString()
+        .doesNotContain("secret");
 
     database.run("DROP TRIGGER keep ON outbox", "SELECT outbox_cdc_tidy('outbox', 100)");
     assertThat(database.texts(ROWS)).isEmpty();
@@ -95,7 +102,8 @@ class SettlingIT extends DatabasePerTest {
         "DROP PUBLICATION outbox",
         "ALTER PUBLICATION outbox DROP TABLE outbox; ALTER PUBLICATION outbox ADD TABLE outbox"
       })
-  void should_offer_the_rows_from_the_table_when_the_slot_may_have_missed_them(String fault) throws SQLException {
+  void should_offer_the_rows_from_the_table_when_the_slot_may_have_missed_them(String fault)
+      throws SQLException {
     Event.numbered(database.admin(), "outbox_write", 1);
     Event.numbered(database.admin(), "outbox_append", 2);
     assertThat(CdcRelay.deliverFromTable(database.admin())).as("before the fault").isEmpty();

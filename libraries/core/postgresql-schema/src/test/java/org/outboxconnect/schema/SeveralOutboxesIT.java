@@ -63,7 +63,8 @@ class SeveralOutboxesIT {
     assertThat(DecodedInserts.next(database.admin()))
         .extracting(row -> row.get("payload"))
         .containsExactly("1", "2", "3");
-    assertThat(database.texts("SELECT payload FROM \"My Shop\".\"Events\" ORDER BY position")).containsExactly("1", "3");
+    assertThat(database.texts("SELECT payload FROM \"My Shop\".\"Events\" ORDER BY position"))
+        .containsExactly("1", "3");
   }
 
   @Test

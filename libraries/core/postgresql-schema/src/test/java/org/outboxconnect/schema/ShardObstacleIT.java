@@ -60,14 +60,14 @@ class ShardObstacleIT {
         "no slot                     | false | SELECT pg_drop_replication_slot('NAME')",
         "a temporary slot            | false | SELECT pg_drop_replication_slot('NAME'); SELECT pg_create_logical_replication_slot('NAME', 'pgoutput', true)"
       })
-  void should_report_the_obstacle(
-      String state, boolean isRelayed, String change) throws SQLException {
+  void should_report_the_obstacle(String state, boolean isRelayed, String change)
+      throws SQLException {
     database.run(
         change
             .replace("NAME", Shards.name(2, shard))
             .replace("MINE", filter(shard))
             .replace("OTHER", filter(1 - shard)));
-    
+
     assertThat(database.texts("SELECT outbox_relay_obstacle(shards => 2) IS NULL"))
         .containsExactly(isRelayed ? "t" : "f");
   }

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("repeat")
 class ShardedOutboxIT {
 
-
   private final int major;
   private TestDatabase database;
 
@@ -66,12 +65,12 @@ class ShardedOutboxIT {
           .extracting(row -> row.get("payload"))
           .containsExactly("0", "1");
     }
-    
   }
 
   @Test
   void should_read_only_its_own_rows_from_the_table_when_one_slot_is_lost() throws Exception {
-    database.run("SELECT outbox_write('order', n::text, 'Placed', to_jsonb(n)) FROM generate_series(1, 20) AS n");
+    database.run(
+        "SELECT outbox_write('order', n::text, 'Placed', to_jsonb(n)) FROM generate_series(1, 20) AS n");
     List<List<Map<String, String>>> shards = Shards.next(database, 2);
     database.run("SELECT pg_drop_replication_slot('outbox_2_1')");
 

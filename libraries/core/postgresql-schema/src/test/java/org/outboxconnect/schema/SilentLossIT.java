@@ -44,10 +44,7 @@ class SilentLossIT {
   }
 
   @ParameterizedTest(name = "{0}: {1} {2}")
-  @CsvSource({
-    "outbox_write, BEFORE INSERT, eat",
-    "outbox_append, BEFORE INSERT, eat"
-  })
+  @CsvSource({"outbox_write, BEFORE INSERT, eat", "outbox_append, BEFORE INSERT, eat"})
   void should_refuse_events_when_a_trigger_takes_them_away(
       String function, String when, String trigger) throws SQLException {
     database.run(
@@ -111,8 +108,7 @@ class SilentLossIT {
   }
 
   @Test
-  void should_apply_a_constraint_on_a_column_of_the_service()
-      throws SQLException {
+  void should_apply_a_constraint_on_a_column_of_the_service() throws SQLException {
     database.run(
         "SELECT outbox_create('public', 'own')",
         "ALTER TABLE own ADD tenant text DEFAULT 'b' CONSTRAINT tenant_known CHECK (tenant = 'a')",

@@ -37,13 +37,19 @@ class UpgradeRefusalsIT {
                 + "CREATE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.*; RETURN NULL; END';"
                 + "CREATE TRIGGER keep_copy AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION copy_row()",
             "DROP TABLE archive; CREATE TABLE archive (id uuid);"
- + "CREATE OR REPLACE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.id; RETURN NULL; END'"),
-        
-        arguments("own_key", CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)", "DROP INDEX own_key"),
-        arguments("own_key", CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)", keepConstraints),
+                + "CREATE OR REPLACE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.id; RETURN NULL; END'"),
+        arguments(
+            "own_key",
+            CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)",
+            "DROP INDEX own_key"),
+        arguments(
+            "own_key",
+            CDC + "CREATE UNIQUE INDEX own_key ON outbox (aggregate_id)",
+            keepConstraints),
         arguments(
             "of_order",
-            CDC + "CREATE TABLE orders (id text PRIMARY KEY); INSERT INTO orders VALUES ('42');"
+            CDC
+                + "CREATE TABLE orders (id text PRIMARY KEY); INSERT INTO orders VALUES ('42');"
                 + "ALTER TABLE outbox ADD CONSTRAINT of_order FOREIGN KEY (aggregate_id) REFERENCES orders",
             keepConstraints),
         arguments(
@@ -54,7 +60,8 @@ class UpgradeRefusalsIT {
 
   @ParameterizedTest(name = "{0}: {2}")
   @MethodSource("obstacles")
-  void should_not_add_the_column_until_the_obstacle_is_gone(String name, String obstacle, String remedy) throws SQLException {
+  void should_not_add_the_column_until_the_obstacle_is_gone(
+      String name, String obstacle, String remedy) throws SQLException {
     database = TestDatabase.atVersion(18, BEFORE);
     database.run(obstacle);
 
@@ -92,19 +99,20 @@ class UpgradeRefusalsIT {
     SchemaScripts.ADMIN.apply(database.admin());
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
-    assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NOT NULL")).containsExactly("2");
+    assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NOT NULL"))
+        .containsExactly("2");
     assertThat(database.texts("SELECT payload FROM outbox")).hasSize(1);
   }
 
   @Test
-  void should_not_drop_the_former_objects_while_an_event_exists_only_in_the_slot() throws SQLException {
+  void should_not_drop_the_former_objects_while_an_event_exists_only_in_the_slot()
+      throws SQLException {
     startWithSlot();
     Event.numbered(database.admin(), "outbox_write", 1);
     assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
 
     assertThat(refusal(37, "outbox_needs_conversion")).contains("outboxctl install");
 
-    
     database.upgrade(36);
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
   }
@@ -162,8 +170,11 @@ class UpgradeRefusalsIT {
   /** Checks that the migration changes nothing, and returns its message and hint. */
   private String refusal(int version, String constraint) throws SQLException {
     Catalog before = Catalog.of(database);
-    PSQLException refusal = catchThrowableOfType(PSQLException.class, () -> database.run(migration(version)));
-    assertThat((Throwable) refusal).hasFieldOrPropertyWithValue("SQLState", "55000").hasMessageContaining("Hint: ");
+    PSQLException refusal =
+        catchThrowableOfType(PSQLException.class, () -> database.run(migration(version)));
+    assertThat((Throwable) refusal)
+        .hasFieldOrPropertyWithValue("SQLState", "55000")
+        .hasMessageContaining("Hint: ");
     assertThat(refusal.getServerErrorMessage().getConstraint()).isEqualTo(constraint);
     assertThat(Catalog.of(database).differences(before)).isEmpty();
     return refusal.getMessage();

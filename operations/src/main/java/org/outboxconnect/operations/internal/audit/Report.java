@@ -85,7 +85,8 @@ final class Report {
     output.field("records", records);
     output.message("Compared %d retained rows with %d records.".formatted(rows, records));
     if (rows == 0) {
-      output.warning("No rows match. A transient event leaves no row to audit once it is delivered.");
+      output.warning(
+          "No rows match. A transient event leaves no row to audit once it is delivered.");
     } else if (uncompared > 0) {
       output.warning(
           ("The headers of %d rows were not compared, because they are invalid or have too many different names."

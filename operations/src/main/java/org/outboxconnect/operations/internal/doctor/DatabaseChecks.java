@@ -258,9 +258,8 @@ final class DatabaseChecks {
 
   /**
    * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby
-   * loses the slot. A slot that several outboxes share is checked only once. After a
-   * standby has been reported under the rule {@code standby-unsynced}, no further slots are
-   * checked.
+   * loses the slot. A slot that several outboxes share is checked only once. After a standby has
+   * been reported under the rule {@code standby-unsynced}, no further slots are checked.
    */
   private void copies(Outbox state) throws SQLException {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {

@@ -259,9 +259,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans the outbox, its roles and its relay. Returns false if {@code outboxctl recover} must first
-   * replace the outbox's publication. In that case, the plan ends after the schema upgrade, which
-   * {@code recover} needs.
+   * Plans the outbox, its roles and its relay. Returns false if {@code outboxctl recover} must
+   * first replace the outbox's publication. In that case, the plan ends after the schema upgrade,
+   * which {@code recover} needs.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {

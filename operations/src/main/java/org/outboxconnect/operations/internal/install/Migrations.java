@@ -319,8 +319,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
    * an upgrade from a version that does not have the table {@code outbox_registry} yet. The gap is
    * recorded in the transaction of the migration that creates that table.
    *
-   * <p>Those versions kept a transient event only in the slot. After the upgrade, nothing else would
-   * show that the outbox had a slot before, and may have lost events with it.
+   * <p>Those versions kept a transient event only in the slot. After the upgrade, nothing else
+   * would show that the outbox had a slot before, and may have lost events with it.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();

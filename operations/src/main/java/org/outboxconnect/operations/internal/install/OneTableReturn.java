@@ -37,7 +37,9 @@ final class OneTableReturn {
       WHERE outbox_table <> ?::regclass AND outbox_is_published(outbox_table, ?::text)
       """;
 
-  /** Counts the events in the slot and the pending rows that the slot lacks for the user's table. */
+  /**
+   * Counts the events in the slot and the pending rows that the slot lacks for the user's table.
+   */
   private static final String ONLY_IN_OUTBOX =
       """
       SELECT count(*) FROM (
@@ -186,7 +188,8 @@ final class OneTableReturn {
           "`outboxctl status` names the remedy");
     }
     long rows =
-        database.number("SELECT count(*) FROM outbox_held WHERE outbox_table = ?::regclass", outbox.table());
+        database.number(
+            "SELECT count(*) FROM outbox_held WHERE outbox_table = ?::regclass", outbox.table());
     if (rows > 0) {
       throw CommandException.refused(
           "%d event(s) are parked or held, and the one-table connector does not send those"

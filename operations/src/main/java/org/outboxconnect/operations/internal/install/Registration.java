@@ -185,7 +185,8 @@ public final class Registration {
     }
     plan.warn("Both databases keep the same roles.");
     if (!Registry.isConverted(database)) {
-      plan.warn("If this database is not a copy, the transient events of its former slot are lost.");
+      plan.warn(
+          "If this database is not a copy, the transient events of its former slot are lost.");
     }
   }
 

@@ -1,7 +1,5 @@
 package org.outboxconnect.operations.internal.install;
 
-import java.util.stream.Stream;
-import java.util.regex.MatchResult;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
@@ -12,8 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -33,9 +33,9 @@ import org.outboxconnect.schema.internal.MigrationRefusal;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Plans the migrations of an outbox, with the <i>conversion</i> that V37 needs. Before that version,
- * events can exist only in a slot, or in tables that V37 drops. The conversion turns those events
- * into pending rows, and drops the slots, so the CDC connectors must be stopped for it.
+ * Plans the migrations of an outbox, with the <i>conversion</i> that V37 needs. Before that
+ * version, events can exist only in a slot, or in tables that V37 drops. The conversion turns those
+ * events into pending rows, and drops the slots, so the CDC connectors must be stopped for it.
  *
  * <p>Every step follows from the state of the servers, so an interrupted upgrade continues when
  * {@code install} is run again.
@@ -164,8 +164,7 @@ final class Upgrade {
     if (!converts(outbox) || unknown.isEmpty()) {
       return;
     }
-    String problem =
-        "Slot %s is being read, and the upgrade must replace it".formatted(unknown);
+    String problem = "Slot %s is being read, and the upgrade must replace it".formatted(unknown);
     if (!isScript) {
       throw CommandException.refused(
           problem + ". Nothing was changed",
@@ -288,7 +287,8 @@ final class Upgrade {
       if (move != null && move.connector().name().equals(name)) {
         continue; // The move resumes it.
       } else if (outboxes.stream()
-          .noneMatch(each -> !each.isPolled() && each.slots().stream().anyMatch(connector::mayRead))) {
+          .noneMatch(
+              each -> !each.isPolled() && each.slots().stream().anyMatch(connector::mayRead))) {
         continue; // It remains from before a switch to polling.
       }
       if (connector.model().isDebezium()

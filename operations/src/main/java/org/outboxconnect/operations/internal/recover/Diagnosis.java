@@ -92,7 +92,8 @@ final class Diagnosis {
               .formatted(name));
     }
     wrongOperations.forEach(
-        each -> faults.add("publication \"%s\" does not publish exactly the inserts".formatted(each)));
+        each ->
+            faults.add("publication \"%s\" does not publish exactly the inserts".formatted(each)));
   }
 
   /** Returns a sentence for each fault and each wrong offset. */

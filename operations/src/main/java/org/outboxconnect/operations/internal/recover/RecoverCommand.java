@@ -233,7 +233,8 @@ public final class RecoverCommand extends Subcommand {
     output.field("outboxes", results);
     for (Result result : results) {
       if (result.possibleGap() != null) {
-        output.warning(Outbox.gapWarning(context.database(), result.outbox(), result.possibleGap()));
+        output.warning(
+            Outbox.gapWarning(context.database(), result.outbox(), result.possibleGap()));
       } else if (result.problem() == null && !failed.contains(result.outbox())) {
         output.message(result.outbox() + (applied ? " now" : "") + " has a working slot.");
       }

@@ -195,8 +195,8 @@ public final class MonitorView {
 
   /**
    * Returns the monitor's findings about the given outboxes, their slots and their server. It
-   * includes only warnings, critical findings and an old snapshot that blocks vacuum, and leaves out those that the command has already
-   * reported itself.
+   * includes only warnings, critical findings and an old snapshot that blocks vacuum, and leaves
+   * out those that the command has already reported itself.
    *
    * @param tables the names of those outboxes
    * @param reported the command's own findings

@@ -169,10 +169,10 @@ public record Outbox(
   }
 
   /**
-   * Whether the outbox uses or has used a slot. That is the case if {@link #hadSlot} is true,
-   * or if one of the outbox's publications contains its table. The components {@code slot} and
-   * {@code publication} do not answer the question, because they hold default names even if the
-   * outbox never uses a slot.
+   * Whether the outbox uses or has used a slot. That is the case if {@link #hadSlot} is true, or if
+   * one of the outbox's publications contains its table. The components {@code slot} and {@code
+   * publication} do not answer the question, because they hold default names even if the outbox
+   * never uses a slot.
    */
   public boolean usesSlot() {
     return hadSlot || publishedShards > 0;

@@ -85,7 +85,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
-          && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_registry'");
+          && database.holds(
+              "SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_registry'");
     } catch (SQLException unknown) {
       // Ignore the failed query, and treat the connector as unconfirmed. The command's next query
       // reports the failure of the database.

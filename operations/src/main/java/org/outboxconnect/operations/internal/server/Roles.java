@@ -33,7 +33,8 @@ public record Roles(String suffix) {
    * Finds the suffix of the installation's roles. The query takes it from the name of the role that
    * owns the installation's table {@code outbox_registry}, or of a role that has privileges on that
    * table. The privileges are checked too, because a dump that was restored without its owners
-   * still has its grants. Before V5, there is no registry, and {@code outbox_marks} takes its place.
+   * still has its grants. Before V5, there is no registry, and {@code outbox_marks} takes its
+   * place.
    */
   private static final String SUFFIX =
       """

@@ -71,7 +71,8 @@ final class StalledSlot {
       String function = Sql.identifier(home) + ".outbox_spill_obstacle";
       if (!database.holds(MAY_CHECK, home)) {
         return users.refusal(
-            "role [%s] may not check the outbox in schema %s".formatted(database.url().user(), home),
+            "role [%s] may not check the outbox in schema %s"
+                .formatted(database.url().user(), home),
             "use the connector's login, or grant this one that outbox's relay role");
       }
       String obstacle = database.text("SELECT " + function + "(?::text)", name);
@@ -169,10 +170,10 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot must be dropped without further waiting. That is the case if
-   * the slot retains at least three quarters of {@code max_slot_wal_keep_size}, and its lag
-   * accounts for at least half of the retained WAL. The second condition excludes a slot whose WAL
-   * is mostly retained for an open transaction, because its connector has not stalled.
+   * Whether the slot must be dropped without further waiting. That is the case if the slot retains
+   * at least three quarters of {@code max_slot_wal_keep_size}, and its lag accounts for at least
+   * half of the retained WAL. The second condition excludes a slot whose WAL is mostly retained for
+   * an open transaction, because its connector has not stalled.
    */
   private boolean isUrgent() throws SQLException {
     long limit = limit(database);

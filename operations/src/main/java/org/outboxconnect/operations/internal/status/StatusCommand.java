@@ -59,8 +59,7 @@ public final class StatusCommand extends Subcommand {
   @Option(
       names = "--max-delay",
       paramLabel = "DURATION",
-      description =
-          "The longest delay that is fine. Default: 60s.")
+      description = "The longest delay that is fine. Default: 60s.")
   private @Nullable String maxDelay;
 
   private final StatusReport report = new StatusReport();

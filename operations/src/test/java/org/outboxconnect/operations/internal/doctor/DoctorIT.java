@@ -161,7 +161,8 @@ class DoctorIT {
     JsonNode result = monitor.run("doctor", "-o", "json").exits(1).json();
     assertThat(result.findValuesAsText("rule")).containsExactly("slot-inactive", "no-connector");
     assertThat(result.get("unchecked").toString()).contains("outbox_owner", "--bootstrap-server");
-    assertThat(result.get("warnings").toString()).contains("would not drop slot", "OutboxCdcSource");
+    assertThat(result.get("warnings").toString())
+        .contains("would not drop slot", "OutboxCdcSource");
 
     Ctl wrongPassword = monitor.with("OUTBOXCTL_URL", shop.url(shop.name(), "wrong"));
     assertThat(wrongPassword.run("doctor").exits(3).out())

@@ -224,8 +224,7 @@ final class Faults {
             "failover-unsafe",
             "failover.md",
             sql("SELECT pg_create_physical_replication_slot('standby')")),
-        fault(
-            "Debezium's class", "settles-no-rows", "outboxctl install", Faults::releasedDebezium),
+        fault("Debezium's class", "settles-no-rows", "outboxctl install", Faults::releasedDebezium),
         fault(
             "binary payloads and a converter for text",
             "binary-not-carried",

@@ -28,7 +28,8 @@ class OldSnapshotIT {
       int process = report.unwrap(PGConnection.class).getBackendPID();
 
       assertThat(doctor())
-          .contains("public.outbox: The table grows", "pg_terminate_backend(%d)".formatted(process));
+          .contains(
+              "public.outbox: The table grows", "pg_terminate_backend(%d)".formatted(process));
 
       statement.execute("COMMIT");
       assertThat(doctor()).doesNotContain("pg_terminate_backend");

@@ -307,8 +307,7 @@ class InstallIT {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.write(1, 1);
     shop.delivered(1);
-    shop.await(
-        "SELECT total_txns > 0 FROM pg_stat_replication_slots WHERE slot_name = 'outbox'");
+    shop.await("SELECT total_txns > 0 FROM pg_stat_replication_slots WHERE slot_name = 'outbox'");
     if (state.equals("STOPPED")) {
       shop.rest().stop(shop.name());
     } else {

@@ -58,8 +58,7 @@ class SplitOwnersIT {
       ctl.run("install", "--yes", "--schema=public").exits(0);
       sql.execute(SPLIT);
       sql.execute("CREATE TABLE outbox_entry ()"); // the user's, named like one of our functions
-      assertThatThrownBy(
-              () -> sql.execute("SELECT outbox_cdc_baselines('outbox', 'outbox', true)"))
+      assertThatThrownBy(() -> sql.execute("SELECT outbox_cdc_baselines('outbox', 'outbox', true)"))
           .hasMessageContaining("permission denied");
       for (String command : List.of("recover", "status", "doctor")) {
         assertThat(ctl.run(command).exits(1).text())

@@ -221,8 +221,7 @@ class RecoverIT {
     String events =
         "SELECT count(*) FROM outbox_read_slot('outbox_2_0', 'outbox_2_0', pg_current_wal_flush_lsn(), current_user, ARRAY['outbox'::regclass::oid])";
     List<String> before = shop.texts(events);
-    shop.run(
-        "SELECT pg_drop_replication_slot('outbox_2_1')", "DROP PUBLICATION outbox_2_1");
+    shop.run("SELECT pg_drop_replication_slot('outbox_2_1')", "DROP PUBLICATION outbox_2_1");
 
     assertThat(recover().exits(0).out()).contains("Create what is missing");
 

@@ -88,7 +88,8 @@ class ReplayIT {
   void should_select_cancel_and_refuse_without_sending() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
     shop.append(1, 6, 3);
-    assertThat(ctl.run("replay", "--all", "-y").exits(1).err()).contains("still wait for the relay");
+    assertThat(ctl.run("replay", "--all", "-y").exits(1).err())
+        .contains("still wait for the relay");
     shop.run("UPDATE outbox SET published_at = now()");
     String kept = shop.texts("SELECT id FROM outbox").get(0);
     String gone = shop.texts("SELECT outbox_write('order', '1', 'Transient', '1')").get(0);
@@ -126,7 +127,8 @@ class ReplayIT {
     assertThat(shop.texts("SELECT id FROM outbox_replay_queue")).isEmpty();
 
     ctl.run("replay", "--all", "-y").exits(0);
-    assertThat(shop.texts("SELECT count(*) FROM outbox WHERE transient AND event_type <> 'Transient'"))
+    assertThat(
+            shop.texts("SELECT count(*) FROM outbox WHERE transient AND event_type <> 'Transient'"))
         .as("the copies that wait for the relay, although the slot is gone")
         .containsExactly("8");
   }

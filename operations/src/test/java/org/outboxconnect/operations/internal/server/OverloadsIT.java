@@ -110,7 +110,8 @@ class OverloadsIT {
     assertThat(run("spill --yes").out()).contains("Dropped");
     shop.rest().resume(shop.name());
     shop.records(shop.topic(), 3);
-    shop.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox' AND confirmed_flush_lsn IS NOT NULL");
+    shop.await(
+        "SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox' AND confirmed_flush_lsn IS NOT NULL");
     operate();
 
     shop.rest().stop(shop.name());

@@ -264,7 +264,8 @@ class HarmlessSpillIT {
   private Ctl ctl(String user, String password, String database) {
     return Ctl.PLAIN.with(
         "OUTBOXCTL_URL",
-        "postgres://%s:%s@%s:%d/%s".formatted(user, password, server.host(), server.port(), database));
+        "postgres://%s:%s@%s:%d/%s"
+            .formatted(user, password, server.host(), server.port(), database));
   }
 
   private Connection replicate() throws SQLException {

@@ -56,8 +56,7 @@ class AgreementIT {
   @Test
   void should_keep_the_login_and_its_parameters_in_the_commands_of_advice() throws Exception {
     withSlotThatIsUpToDate();
-    db.run(
-        "SELECT outbox_set_relay('cdc')", "SELECT pg_drop_replication_slot('outbox')");
+    db.run("SELECT outbox_set_relay('cdc')", "SELECT pg_drop_replication_slot('outbox')");
     String url = db.url(db.postgres().user(), db.postgres().password()) + "?sslmode=disable";
 
     assertThat(ctl().run("status", "--url", url).text())

@@ -51,7 +51,8 @@ class ForecastTest {
     assertThat(forecast(false).outageBudgetSeconds()).isEqualTo(3_600);
     look.active = false;
     assertThat(
-            Headroom.of(look.slot(), look.surroundings(), Duration.ofMinutes(20), Limits.UNKNOWN, 0))
+            Headroom.of(
+                look.slot(), look.surroundings(), Duration.ofMinutes(20), Limits.UNKNOWN, 0))
         .isEqualTo(
             new Headroom(
                 null, new Headroom.Time(Limit.IDLE_TIMEOUT, Duration.ofMinutes(40), true)));
@@ -97,7 +98,8 @@ class ForecastTest {
     look.walDirectoryBytes = 200 * MB;
     Limits volume = new Limits(1_200 * MB, null);
 
-    assertThat(Headroom.of(look.slot(), look.surroundings(), Duration.ZERO, volume, 100 * MB).room())
+    assertThat(
+            Headroom.of(look.slot(), look.surroundings(), Duration.ZERO, volume, 100 * MB).room())
         .isEqualTo(new Headroom.Room(Limit.WAL_VOLUME, 600 * MB));
   }
 

@@ -96,7 +96,8 @@ class DiscoveryIT {
   }
 
   @Test
-  void should_read_the_table_without_heartbeats_and_be_unknown_without_privilege() throws Exception {
+  void should_read_the_table_without_heartbeats_and_be_unknown_without_privilege()
+      throws Exception {
     assertThat(check(poll()).line()).startsWith("OK").contains("No event is waiting");
     sql(
         APPEND.formatted("o-1", "NULL"),

@@ -1,6 +1,5 @@
 package org.outboxconnect.bench.outboxctl;
 
-import org.outboxconnect.bench.relay.SlotSide;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -16,6 +15,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.outboxconnect.bench.relay.OursSide;
 import org.outboxconnect.bench.relay.PollingSide;
 import org.outboxconnect.bench.relay.RelaySide;
+import org.outboxconnect.bench.relay.SlotSide;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.process.Wait;
 

@@ -1,6 +1,5 @@
 package org.outboxconnect.bench.pipeline;
 
-import org.outboxconnect.bench.pairing.VoidRunException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.bare.BareLoopProcess;
+import org.outboxconnect.bench.pairing.VoidRunException;
 import org.outboxconnect.bench.relay.BenchStack;
 import org.outboxconnect.bench.relay.ConnectorControl;
 import org.outboxconnect.bench.relay.DrainClock;
@@ -67,7 +67,9 @@ final class Contenders implements AutoCloseable {
     return new RelayRun(stack, side, name, control, PARTITIONS).measure(measurement);
   }
 
-  /** Drains a backlog through the slot, and returns the rate and the CPU times, with the deletes. */
+  /**
+   * Drains a backlog through the slot, and returns the rate and the CPU times, with the deletes.
+   */
   Drain drain(Contender contender, RunningRelay relay, int backlog) throws Exception {
     DrainClock clock = new DrainClock();
     CpuByGroup cpu = new CpuByGroup(stack(contender), relay.pid());

@@ -52,7 +52,9 @@ final class LiveDatabase implements AutoCloseable {
     Wait.require(
         "an empty outbox",
         Duration.ofMinutes(1),
-        () -> number("SELECT coalesce(max(position), 0) FROM outbox WHERE published_at IS NULL") == 0);
+        () ->
+            number("SELECT coalesce(max(position), 0) FROM outbox WHERE published_at IS NULL")
+                == 0);
   }
 
   private long number(String query) throws SQLException {

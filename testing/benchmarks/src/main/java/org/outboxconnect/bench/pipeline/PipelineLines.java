@@ -37,9 +37,7 @@ final class PipelineLines {
 
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
-    return side == Side.OURS
-        ? List.of(OURS, DIRECT, EXACTLY_ONCE)
-        : List.of(DEBEZIUM, BARE);
+    return side == Side.OURS ? List.of(OURS, DIRECT, EXACTLY_ONCE) : List.of(DEBEZIUM, BARE);
   }
 
   static String cpuKey(Contender contender, String group) {

@@ -1,13 +1,13 @@
 package org.outboxconnect.bench.relay;
 
-import org.outboxconnect.contract.internal.Queries;
-import java.time.Duration;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.client.OutboxMode;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;

@@ -1,18 +1,19 @@
 package org.outboxconnect.bench.bloat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import org.outboxconnect.contract.internal.Queries;
-import java.util.List;
-import java.util.HashSet;
-import java.util.ArrayList;
-import java.sql.SQLException;
+
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;

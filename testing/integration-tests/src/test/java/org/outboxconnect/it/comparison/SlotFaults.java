@@ -162,7 +162,9 @@ final class SlotFaults {
           () -> side.operator().command("recover", () -> trial.database().outboxctl(recover)));
     }
 
-    /** The task stays RUNNING and reports nothing. This operator is lucky, and checks the catalog. */
+    /**
+     * The task stays RUNNING and reports nothing. This operator is lucky, and checks the catalog.
+     */
     @Override
     public Runbook debeziumRunbook(Trial trial) {
       Database database = trial.database();

@@ -90,7 +90,12 @@ public final class CdcConfig {
         null,
         null,
         "Password of that role. A [token login](../guides/security.md#token-logins) uses `driver.*` keys instead.");
-    database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. In the one-table setup, it must exist. In the full installation, the connector recreates a lost one.");
+    database.add(
+        SLOT,
+        ConfigDef.Type.STRING,
+        "outbox",
+        text,
+        "Replication slot. In the one-table setup, it must exist. In the full installation, the connector recreates a lost one.");
     database.add(
         PUBLICATION,
         ConfigDef.Type.STRING,

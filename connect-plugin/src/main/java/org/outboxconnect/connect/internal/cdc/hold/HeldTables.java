@@ -163,8 +163,7 @@ final class HeldTables {
 
   /** Chooses the table for the first held event of an aggregate. */
   HeldTable tableFor(HeldStore.NewRow row) {
-    String installation =
-        installationOfOutbox.getOrDefault(row.table(), anyInstallation());
+    String installation = installationOfOutbox.getOrDefault(row.table(), anyInstallation());
     return requireNonNull(byInstallation.get(installation)).table;
   }
 

@@ -126,12 +126,7 @@ public final class Holding {
    * must reach to have caught up. Call it while no process is reading the slot, so that no other
    * session can read beyond that point.
    */
-  public Holding(
-      CdcStore store,
-      CdcConfig config,
-      String session,
-      Parking parking,
-      Ticker ticker)
+  public Holding(CdcStore store, CdcConfig config, String session, Parking parking, Ticker ticker)
       throws SQLException {
     HeldColumns columns = new HeldColumns(store.catalog(), config);
     this.slot = store.slot();

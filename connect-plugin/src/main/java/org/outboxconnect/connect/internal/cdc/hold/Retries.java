@@ -20,8 +20,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *
  * <p>A retry that fails can stop or block the Connect task, so each event is first <i>probed</i>.
  * To probe an event means to run it through a copy of the SMTs and converters without sending it.
- * When an event has
- * passed its probe, this class returns the event to {@link Release}, which sends it.
+ * When an event has passed its probe, this class returns the event to {@link Release}, which sends
+ * it.
  *
  * <p>An event stays parked until Kafka has acknowledged it, so the alert for parked events does not
  * clear and fire again at each retry.

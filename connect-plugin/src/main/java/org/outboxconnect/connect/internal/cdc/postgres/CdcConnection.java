@@ -149,8 +149,8 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * The installations whose tables the slot serves or publishes, as the last successful check
-   * found them. Only these are known to have the functions of this release.
+   * The installations whose tables the slot serves or publishes, as the last successful check found
+   * them. Only these are known to have the functions of this release.
    */
   List<String> activeInstallations() {
     return activeInstallations;

@@ -289,6 +289,11 @@ public final class DatabaseCheck {
       throw new Problem.Blocked(problems.get(0));
     }
     return new Findings(
-        installationOfOutbox, activeInstallations, List.copyOf(heartbeatInstallations), warnings, gaps, streamFault);
+        installationOfOutbox,
+        activeInstallations,
+        List.copyOf(heartbeatInstallations),
+        warnings,
+        gaps,
+        streamFault);
   }
 }

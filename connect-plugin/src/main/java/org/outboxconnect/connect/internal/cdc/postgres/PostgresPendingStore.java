@@ -90,9 +90,7 @@ final class PostgresPendingStore implements PendingStore {
       return null;
     }
     long position = row.getObject(3) == null ? Baseline.INFINITE : row.getLong(3);
-    return new Baseline(
-        new OutboxName(installation, row.getString(1), row.getString(2)),
-        position);
+    return new Baseline(new OutboxName(installation, row.getString(1), row.getString(2)), position);
   }
 
   @Override
@@ -167,8 +165,7 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public long flush(OutboxName outbox) throws SQLException {
     database.run(
-        "SELECT %s.outbox_cdc_confirm(?::text, NULL::pg_lsn)"
-            .formatted(outbox.installation()),
+        "SELECT %s.outbox_cdc_confirm(?::text, NULL::pg_lsn)".formatted(outbox.installation()),
         config.slot());
     return Standbys.flushedLsn(database.jdbc());
   }

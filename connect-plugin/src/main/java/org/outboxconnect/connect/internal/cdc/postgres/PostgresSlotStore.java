@@ -20,8 +20,8 @@ import org.outboxconnect.postgresql.internal.replication.Standbys;
 final class PostgresSlotStore implements SlotStore {
 
   /**
-   * Reads a {@link Moment}. The result has no row if the slot is inactive. Each batch of live events
-   * waits for this query, so it must stay cheap.
+   * Reads a {@link Moment}. The result has no row if the slot is inactive. Each batch of live
+   * events waits for this query, so it must stay cheap.
    */
   private static final String OBSERVE =
       """

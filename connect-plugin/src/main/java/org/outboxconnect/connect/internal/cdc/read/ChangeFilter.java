@@ -16,7 +16,9 @@ import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 
-/** Classifies the slot's changes by their tables, and gives events the form that the SMTs expect. */
+/**
+ * Classifies the slot's changes by their tables, and gives events the form that the SMTs expect.
+ */
 final class ChangeFilter {
 
   private static final int MAX_CACHED = 10_000;

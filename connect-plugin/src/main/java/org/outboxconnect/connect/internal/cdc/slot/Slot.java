@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * belongs to another WAL history. Resuming at the offset would skip those new events. Comparing the
  * LSN, the system identifier and the timeline does not reliably detect a restore, because a
  * restored database can have the same values for all three. This class therefore <i>verifies</i> an
- * offset by looking for the offset's transaction in the slot. The session skips the
- * changes before the offset only if the slot contains that transaction.
+ * offset by looking for the offset's transaction in the slot. The session skips the changes before
+ * the offset only if the slot contains that transaction.
  *
  * <p>The slot is never advanced to the offset, because the rows of the skipped changes may still
  * have to be settled.

@@ -37,8 +37,8 @@ public interface CdcStore extends AutoCloseable {
 
   /**
    * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
-   * {@code acknowledgedMicros} in the database. The view {@code outbox_status} computes the
-   * delay from that time.
+   * {@code acknowledgedMicros} in the database. The view {@code outbox_status} computes the delay
+   * from that time.
    *
    * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in
    *     microseconds since 1970. It is 0 if no such time is known

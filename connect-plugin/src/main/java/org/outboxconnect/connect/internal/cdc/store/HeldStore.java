@@ -123,8 +123,8 @@ public interface HeldStore {
    * Identifies an event that an operator has discarded, or whose content an operator has corrected.
    * The slot can deliver the original event again, and the relay must then recognize and skip it.
    *
-   * @param tableOf the event's table if it was read from there, and otherwise null. The LSN of
-   *     such a row is unknown, so {@code lsn} is only an upper bound
+   * @param tableOf the event's table if it was read from there, and otherwise null. The LSN of such
+   *     a row is unknown, so {@code lsn} is only an upper bound
    */
   record Discard(long lsn, UUID id, @Nullable String tableOf) {
 

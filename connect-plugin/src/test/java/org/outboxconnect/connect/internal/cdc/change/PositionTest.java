@@ -43,8 +43,6 @@ class PositionTest {
 
   private static Position next(Position previous, long lsn) {
     return previous.next(
-        new Position.Transaction(7, 1, 0),
-        lsn,
-        new Position.Origin("slot/publication", "id", 0));
+        new Position.Transaction(7, 1, 0), lsn, new Position.Origin("slot/publication", "id", 0));
   }
 }

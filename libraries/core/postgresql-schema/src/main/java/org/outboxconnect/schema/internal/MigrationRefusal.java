@@ -34,7 +34,9 @@ public enum MigrationRefusal {
         .findFirst();
   }
 
-  /** Reads the error's field CONSTRAINT by reflection, because this jar does not depend on pgjdbc. */
+  /**
+   * Reads the error's field CONSTRAINT by reflection, because this jar does not depend on pgjdbc.
+   */
   private static @Nullable Object constraintOf(SQLException failure) {
     try {
       Object error = failure.getClass().getMethod("getServerErrorMessage").invoke(failure);

@@ -1,8 +1,8 @@
 package org.outboxconnect.schema.internal;
 
-import java.util.Map;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**

@@ -22,8 +22,8 @@ public final class Unpublished {
   private Unpublished() {}
 
   /**
-   * Returns the age of the oldest waiting event. In the one-table setup, that includes the rows that
-   * stayed.
+   * Returns the age of the oldest waiting event. In the one-table setup, that includes the rows
+   * that stayed.
    *
    * @param outbox the data that the latest poll has read about the outbox
    * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is

@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.observe;
 
-import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
-import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics.Blocker;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -9,7 +7,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics.Blocker;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;

@@ -1,6 +1,5 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
-import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.FALLBACK_ROWS;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.NEEDS_REPAIR;
 import static org.outboxconnect.diagnosis.internal.rules.FindingKind.STATUS_UNKNOWN;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.schema.internal.OutboxProblem;
@@ -302,9 +302,7 @@ public record OutboxRules(
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =
-        slots.stream()
-            .flatMap(slot -> slot.judgements().stream())
-            .anyMatch(OutboxRules::isBroken);
+        slots.stream().flatMap(slot -> slot.judgements().stream()).anyMatch(OutboxRules::isBroken);
     boolean isWarning =
         status.readsTable() || List.of("relay_switching", "relay_unknown").contains(problem.code());
     return when(

@@ -1,16 +1,16 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
-import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.sample.ServerSample;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.internal.standby.StandbyCopy;
@@ -22,7 +22,8 @@ import org.outboxconnect.internal.standby.StandbyCopy;
 final class SlotRules {
 
   /** The warning about the events that are lost if an operator drops a slot. */
-  static final String DROP_WARNING = "Dropping the slot loses every change that it has not delivered";
+  static final String DROP_WARNING =
+      "Dropping the slot loses every change that it has not delivered";
 
   /** The impact of a broken slot or publication whose outboxes keep their rows. */
   static final String READS_TABLE =
@@ -50,7 +51,9 @@ final class SlotRules {
       return Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
           .because("Events are not being published", ABSENT)
           .doing(
-              "Create the slot with " + commands.repair(outbox), WRITE_ONLY_THE_GAP, PREPARE_STANDBY);
+              "Create the slot with " + commands.repair(outbox),
+              WRITE_ONLY_THE_GAP,
+              PREPARE_STANDBY);
     }
     Judgement.Draft draft = Judgement.of(FindingKind.SLOT_MISSING, Severity.WARNING);
     return "slot_dropped".equals(outbox.problemCode())
@@ -71,7 +74,9 @@ final class SlotRules {
           "GET",
           "/status"),
       "If this lasts, read why in the worker's log, and create the slot with "
-          + (outbox == null ? commands.outboxctl("install") : commands.outboxctl("install", outbox)),
+          + (outbox == null
+              ? commands.outboxctl("install")
+              : commands.outboxctl("install", outbox)),
       last
     };
   }

@@ -1,12 +1,12 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
-import java.util.stream.Stream;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;

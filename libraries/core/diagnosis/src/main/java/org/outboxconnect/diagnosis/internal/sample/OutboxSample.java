@@ -76,7 +76,9 @@ public record OutboxSample(
                 watch.slot() == null ? known.isPolling() : known.slots().contains(watch.slot()));
   }
 
-  /** Whether the outbox is known to keep each event's row until Kafka has acknowledged the event. */
+  /**
+   * Whether the outbox is known to keep each event's row until Kafka has acknowledged the event.
+   */
   public boolean keepsRows() {
     return !isOneTable() && status != null && status.keepsRows();
   }

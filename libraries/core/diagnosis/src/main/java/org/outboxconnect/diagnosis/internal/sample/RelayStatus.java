@@ -13,8 +13,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
  * @param slots the slot of each shard
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
- * @param relayDelay like {@code maxEventAge}, but ignoring parked events. Events that wait behind
- *     a parked event still count. Null if unknown
+ * @param relayDelay like {@code maxEventAge}, but ignoring parked events. Events that wait behind a
+ *     parked event still count. Null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
  * @param parked events that the relay has stopped retrying
  * @param errors the errors that the relay has reported while publishing

@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.status;
 
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -11,7 +9,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 
 /**
  * A finding together with the other findings that it causes.

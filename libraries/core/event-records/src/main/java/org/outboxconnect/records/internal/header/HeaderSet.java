@@ -38,9 +38,9 @@ public final class HeaderSet {
   /**
    * The member of the column {@code headers} in which a replayed event keeps its original UUID. A
    * replay sends an event again by writing a copy of it to the outbox, under a new UUID. A
-   * transient event whose UUID was taken by another row keeps it here too. The
-   * record's header {@code eventId} gets the original UUID from this member. The member {@link
-   * #ORIGINAL_TIME} keeps the original creation time, for the header {@code createdAt}.
+   * transient event whose UUID was taken by another row keeps it here too. The record's header
+   * {@code eventId} gets the original UUID from this member. The member {@link #ORIGINAL_TIME}
+   * keeps the original creation time, for the header {@code createdAt}.
    */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 

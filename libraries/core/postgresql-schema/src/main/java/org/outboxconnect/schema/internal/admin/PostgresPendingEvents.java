@@ -182,7 +182,9 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
     }
   }
 
-  /** Converts a state. A schema before V37 can also report spilled events, which wait for the relay. */
+  /**
+   * Converts a state. A schema before V37 can also report spilled events, which wait for the relay.
+   */
   private static State state(String name) {
     return name.equals("spilled") ? State.QUEUED : State.valueOf(name.toUpperCase(Locale.ROOT));
   }

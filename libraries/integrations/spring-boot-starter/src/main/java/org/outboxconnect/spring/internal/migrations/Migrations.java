@@ -379,7 +379,8 @@ public final class Migrations implements InitializingBean {
             "A migration of the %s has refused to run, and has changed nothing. The service starts and writes its events on the previous schema. %s"
                 .formatted(name, e.getMessage()));
         return false;
-      } else if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
+      } else if ("42501".equals(e.getSQLState())
+          && worksWithoutUpgrade(database, scripts, schema)) {
         LOG.warn(
             "The role may not upgrade the %s, which works without that. [Hint: run outboxctl install%s]"
                 .formatted(name, scripts == SchemaScripts.INBOX ? " --inbox-only" : ""));
