@@ -25,9 +25,7 @@ class PartialUpgradeIT {
   /** The starter applies every migration but the last while the released plugin is running. */
   @Test
   void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
-    RELEASE.assumeBuilt();
-    install(Worker.released(RELEASE));
-    pipeline.relays.create();
+    runRelease();
     pipeline.writers.startLoad();
     pipeline.awaitFlow();
     for (int left = pipeline.databases.pendingOutboxMigrations(); left > 1; left--) {
@@ -53,9 +51,8 @@ class PartialUpgradeIT {
 
   @Test
   void should_wait_for_install_if_the_plugin_is_upgraded_before_the_database() throws Exception {
-    RELEASE.assumeBuilt();
-    install(Worker.current());
-    pipeline.relays.createWithoutWaiting();
+    runRelease();
+    pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
     pipeline.writers.startLoad();
     awaitPolledEvents();
     List<Event> waiting =
@@ -69,10 +66,12 @@ class PartialUpgradeIT {
     assertAllDeliveredInOrder();
   }
 
-  private void install(Worker worker) throws Exception {
-    pipeline = new Pipeline(RELEASE, worker);
+  private void runRelease() throws Exception {
+    RELEASE.assumeBuilt();
+    pipeline = new Pipeline(RELEASE, Worker.released(RELEASE));
     pipeline.databases.installRelease();
     pipeline.databases.createReleasedSlots();
+    pipeline.relays.create();
   }
 
   private void awaitPolledEvents() throws Exception {

@@ -76,17 +76,13 @@ final class Relays {
 
   /** The default outbox and the polled one park an oversized event, if the release can. */
   void create() {
-    createWithoutWaiting();
-    awaitRunning();
-  }
-
-  void createWithoutWaiting() {
     String limit = String.valueOf(Event.PAYLOAD_LIMIT);
     for (ConnectorFile connector : cdc) {
       boolean parks = connector.equals(cdc.get(0)) && release.isAtLeast(Release.V0_5_0);
       rest().create(parks ? connector.with(GUARD_LIMIT, limit) : connector);
     }
     rest().create(polling.with("payload.max.bytes", limit));
+    awaitRunning();
   }
 
   /** A task reads the schema when it starts. */
