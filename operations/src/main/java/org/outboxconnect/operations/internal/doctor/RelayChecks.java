@@ -190,7 +190,7 @@ final class RelayChecks {
           Relay.subject(connector),
           "It is " + state,
           WAITING,
-          "run %s, or set spec.state: running under Strimzi; if it is UNASSIGNED, check the workers"
+          "run %s, or set spec.state: running under Strimzi; if it is UNASSIGNED, check the workers, which wait for scheduled.rebalance.max.delay.ms (5 minutes by default) before they assign it again"
               .formatted(context.connect().curl("PUT", connector.name(), "/resume")));
     }
   }

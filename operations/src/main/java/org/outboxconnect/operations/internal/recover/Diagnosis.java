@@ -88,7 +88,7 @@ final class Diagnosis {
       faults.add("no connector can read publication \"%s\" under that name".formatted(name));
     } else if (outbox.hasIncompletePublication(database)) {
       faults.add(
-          "publication \"%s\" is missing, or lacks the outbox, one of its columns or the heartbeat table"
+          "publication \"%s\" is missing, or lacks rows or columns of the outbox, or the heartbeat table"
               .formatted(name));
     }
     wrongOperations.forEach(

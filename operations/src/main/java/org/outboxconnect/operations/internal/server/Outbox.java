@@ -64,6 +64,7 @@ public record Outbox(
       WHERE pubname = ANY (?::name[]) AND format('%I.%I', schemaname, tablename) = ?
         AND coalesce(to_jsonb(published) -> 'attnames' @>
           '["id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers", "position", "transient"]', true)
+        AND (? > 1 OR to_jsonb(published) ->> 'rowfilter' IS NULL)
         AND EXISTS (
           SELECT FROM pg_publication_tables AS beat JOIN pg_namespace ON nspname = beat.schemaname JOIN pg_class ON relnamespace = pg_namespace.oid
           WHERE beat.pubname = published.pubname AND beat.tablename = relname AND pg_class.oid = to_regclass('outbox_heartbeat'))
@@ -247,11 +248,12 @@ public record Outbox(
 
   /**
    * Whether a publication of the outbox is missing, or lacks the outbox, one of its columns or the
-   * heartbeat table. The script {@code admin/2_publication.sql} adds all of these.
+   * heartbeat table. The script {@code admin/2_publication.sql} adds all of these. A row filter
+   * without shards counts too, so that the script refuses it with an explanation.
    */
   public boolean hasIncompletePublication(PostgresDatabase database) throws SQLException {
-    return database.number(COMPLETE_PUBLICATIONS, publications().toArray(String[]::new), table)
-        < shards;
+    String[] names = publications().toArray(String[]::new);
+    return database.number(COMPLETE_PUBLICATIONS, names, table, shards) < shards;
   }
 
   /** Whether the outbox's write functions accept binary payloads and tombstones. */

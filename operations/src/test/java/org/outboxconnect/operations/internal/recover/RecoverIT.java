@@ -64,6 +64,15 @@ class RecoverIT {
   }
 
   @Test
+  void should_name_a_row_filter_that_it_cannot_remove() throws Exception {
+    shop.start(shop.connector("outbox-cdc.json"));
+    shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
+    shop.run("ALTER PUBLICATION outbox SET TABLE outbox WHERE (id IS NULL), outbox_heartbeat");
+
+    assertThat(recover().exits(1).text()).contains("filters the rows", "remove the WHERE clause");
+  }
+
+  @Test
   void should_leave_a_missing_slot_to_the_connector_and_resume_it() throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
