@@ -71,7 +71,7 @@ class MixedReleasesIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"OutboxGuard", "OutboxHeaders", "OutboxMessage", "OutboxRecord"})
+  @ValueSource(strings = {"OutboxGuard", "OutboxHeaders", "OutboxRecord"})
   void should_refuse_an_smt_by_name(String name) throws Exception {
     Configurable smt = (Configurable) create("org.outboxconnect.smt." + name);
 

@@ -198,17 +198,18 @@ class NamesakesIT {
   }
 
   @Test
-  void should_say_when_a_namesake_keeps_an_upgrade_from_regenerating() throws SQLException {
+  void should_refuse_an_upgrade_while_a_namesake_keeps_the_old_write_functions()
+      throws SQLException {
     migrate(19, 0); // three later migrations regenerate the functions
     shop.run(Kind.FUNCTION.create.replace("%I", "outbox_write"));
 
-    String warnings = ctl("install", "--schema=public", "--relay=cdc").exits(0).err();
+    String errors = ctl("install", "--schema=public", "--relay=cdc").exits(1).err();
 
-    assertThat(warnings).containsOnlyOnce("were not regenerated").contains("outbox_write(point)");
+    assertThat(errors)
+        .contains("cannot be replaced", "outbox_write(point)", "Rename your function");
     shop.run(Kind.FUNCTION.drop.formatted("outbox_write"));
-    String hint = matches("SELECT \\S+outbox_regenerate\\(\\)", warnings).iterator().next();
-    assertThat(hint).contains("public");
-    assertThat(shop.texts(hint)).containsExactly("1");
+    ctl("install", "--schema=public", "--relay=cdc").exits(0);
+    assertThat(shop.texts("SELECT outbox_write('order', '1', 'Placed', '{}')")).hasSize(1);
   }
 
   private void migrate(int outbox, int inbox) throws SQLException {
