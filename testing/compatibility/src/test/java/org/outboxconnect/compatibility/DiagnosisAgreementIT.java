@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -43,10 +42,13 @@ class DiagnosisAgreementIT {
 
   private static LiveMonitor releasedMonitor;
 
-  /** The released facts that the changelog lists as removed. */
+  /**
+   * The released facts that the changelog lists as removed, and a slot's lag, which the monitor
+   * knows only if the staging happens to leave the slot at the end of the WAL.
+   */
   private static final Pattern REMOVED =
       Pattern.compile(
-          "\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|]\\.fallback");
+          "\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|lag_seconds|]\\.fallback");
 
   /** The outputs of one version of the three tools. */
   private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {
@@ -98,7 +100,7 @@ class DiagnosisAgreementIT {
                 }));
   }
 
-  /** Stages the situation, and returns the first outputs that pass the check. */
+  /** Stages the situation, and returns the outputs once they pass the check. */
   private static Outputs observe(
       Situation situation,
       Scene scene,
@@ -113,7 +115,6 @@ class DiagnosisAgreementIT {
       Outboxctl outboxctl = new Outboxctl(outboxctlJar, scene.environment());
       ToolOutput status = ToolOutput.of(outboxctl, "status");
       ToolOutput doctor = ToolOutput.of(outboxctl, "doctor");
-      AtomicReference<Outputs> outputs = new AtomicReference<>();
       try (LiveMonitor.Run run =
           monitor.start(scene.monitorConfiguration(FreePorts.next(), situation.thresholds))) {
         // The monitor needs several polls for a trend.
@@ -124,11 +125,11 @@ class DiagnosisAgreementIT {
                 () -> {
                   situation.meanwhile.apply(scene);
                   assertThat(run.polls()).as("polls").isGreaterThan(1);
-                  outputs.set(new Outputs(ToolOutput.of(run), status, doctor));
-                  check.accept(outputs.get());
+                  check.accept(new Outputs(ToolOutput.of(run), status, doctor));
                 });
+        // A poll can end between two requests, so the checked output may be partly older.
+        return new Outputs(ToolOutput.of(run), status, doctor);
       }
-      return outputs.get();
     } finally {
       scene.clear();
     }

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.outboxconnect.schema.SchemaScripts;
@@ -102,7 +101,7 @@ final class Installation {
     migrate(consumerMigrator, "inbox", SchemaScripts.INBOX);
     assertThatThrownBy(() -> migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX))
         .hasMessageContaining("outboxctl install");
-    Outboxctl.Result result = install(Servers.environment(PRODUCER));
+    Outboxctl.Result result = install();
     assertThat(result.exitCode()).as("install: %s", result).isZero();
     assertUpgraded();
     assertThat(producerAdmin.column(OWNER_ROLES))
@@ -111,8 +110,8 @@ final class Installation {
   }
 
   /** Runs the current {@code outboxctl install}, which upgrades all outboxes. */
-  Outboxctl.Result install(Map<String, String> environment) throws Exception {
-    return new Outboxctl(Current.outboxctlJar(), environment)
+  Outboxctl.Result install() throws Exception {
+    return new Outboxctl(Current.outboxctlJar(), Servers.environment(PRODUCER))
         .run("install --yes --no-test-event --outbox outbox");
   }
 

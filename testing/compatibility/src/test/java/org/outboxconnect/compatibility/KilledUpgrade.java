@@ -49,7 +49,7 @@ final class KilledUpgrade {
     copy(slots, "", "_copy");
     admin.execute(KILLER);
     for (int kills = 0; kills < MAX_RUNS; kills++) {
-      Outboxctl.Result result = databases.install(Servers.environment(Worker.DATABASE));
+      Outboxctl.Result result = databases.install();
       if (result.exitCode() == 0) {
         assertThat(slots).as("slots that were never dropped before V37").isEmpty();
         admin.execute("DROP EVENT TRIGGER killer");

@@ -59,10 +59,8 @@ class PartialUpgradeIT {
         pipeline.writers.committed().stream().filter(event -> !isPolled(event)).toList();
     assertThat(pipeline.topics.undelivered(waiting)).isNotEmpty().isEqualTo(waiting);
 
-    Outboxctl.Result result = pipeline.databases.install(Worker.current().environment());
+    pipeline.databases.upgrade();
 
-    assertThat(result.exitCode()).as("install: %s", result).isZero();
-    pipeline.databases.assertUpgraded();
     assertAllDeliveredInOrder();
   }
 

@@ -108,6 +108,18 @@ final class Situation {
     return this;
   }
 
+  /** Declares that the condition was critical in the release, and no longer loses events. */
+  Situation onlyWarning() {
+    return showing("check=WARNING")
+        .noLonger(
+            "check=CRITICAL",
+            "doctor.findings[outbox-problem].severity=error",
+            "metric outbox_finding_severity",
+            "metric outbox_slot_severity",
+            "monitor.findings[%s].severity=critical".formatted(kind.label()),
+            "monitor.slots[");
+  }
+
   Situation noLonger(String... beginnings) {
     withdrawn.addAll(List.of(beginnings));
     return this;

@@ -72,15 +72,20 @@ final class Situations {
         cdc("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
-            .is(FindingKind.SLOT_MISSING, "slot .*does not exist"),
-        cdc("slot lost").after(Situations::invalidateSlot).is(FindingKind.SLOT_LOST, "invalidated"),
+            .is(FindingKind.SLOT_MISSING, "slot .*does not exist")
+            .onlyWarning(),
+        cdc("slot lost")
+            .after(Situations::invalidateSlot)
+            .is(FindingKind.SLOT_LOST, "invalidated")
+            .onlyWarning(),
         cdc("slot inactive for ten minutes")
             .after(Scene::disconnectFromSlot)
             .after(behind("10 minutes"))
             .is(FindingKind.NO_CONSUMER, "(?i)no connector is (reading|connected to) the slot"),
         cdc("publication without inserts")
             .after("ALTER PUBLICATION outbox SET (publish = 'update')")
-            .is(FindingKind.PUBLICATION_WRONG, "does not publish all inserts"),
+            .is(FindingKind.PUBLICATION_WRONG, "does not publish all inserts")
+            .onlyWarning(),
         cdc("publication without the heartbeat table")
             .after("ALTER PUBLICATION outbox DROP TABLE outbox_heartbeat")
             .is(FindingKind.NEEDS_REPAIR, "lacks outbox_heartbeat"),

@@ -389,7 +389,10 @@ class OneTableMoveIT {
         .doesNotContain("Step 1");
     orders.run("uninstall").exits(0);
     orders.write();
-    assertThat(shop.ctl().run("uninstall", "--yes").exits(0).out())
+    // Debezium has delivered an event whose row in the outbox is still pending.
+    assertThat(shop.ctl().run("uninstall", "--yes").exits(1).text())
+        .contains("1 event(s) are undelivered");
+    assertThat(shop.ctl().run("uninstall", "--yes", "--discard-undelivered").exits(0).out())
         .contains("Slot outbox and its connector stay");
 
     orders.delivers();
