@@ -232,9 +232,11 @@ class AdoptionIT {
     assertThat(database.texts(check)).isEmpty();
     assertThat(database.texts("SELECT slot_name, problem FROM outbox_status"))
         .containsExactly("debezium|null");
-    assertThat(DecodedInserts.next(database.admin(), "debezium", "dbz_publication"))
-        .filteredOn(row -> row.containsKey("headers"))
-        .extracting(row -> row.get("payload") + "|" + row.get("headers"))
+    assertThat(
+            database.texts(
+                """
+                SELECT column_texts ->> 'payload', column_texts ->> 'headers'
+                FROM outbox_read_slot('debezium', 'dbz_publication', NULL, current_user, ARRAY['outbox'::regclass::oid])"""))
         .containsExactly("2|{\"tracestate\": \"a=b\", \"traceparent\": \"00-ab\"}", "3|{}");
   }
 

@@ -67,7 +67,7 @@ class AdoptIT {
   }
 
   @Test
-  void should_rehearse_on_a_released_schema_and_examine_its_adoptions() throws Exception {
+  void should_rehearse_after_the_upgrade_and_examine_released_adoptions() throws Exception {
     for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 11)) {
       shop.run(script.text());
     }
@@ -80,10 +80,11 @@ class AdoptIT {
     Ctl ctl = shop.ctl().withoutConnect();
 
     assertThat(ctl.run("doctor").exits(1).out()).contains("schema-outdated");
+    assertThat(ctl.run("install", "--dry-run", "--adopt=events", PENDING).exits(0).err())
+        .contains("rehearsed only after the upgrade");
+    ctl.run("install", "--yes").exits(0);
     assertThat(ctl.run("install", "--dry-run", "--adopt=events", PENDING).exits(0).out())
         .contains("0 to send");
-    assertThat(shop.texts("SELECT 1 WHERE to_regclass('outbox_reads') IS NOT NULL")).isEmpty();
-    ctl.run("install", "--yes").exits(0);
     assertThat(ctl.run("doctor").exits(1).out()).contains("adoption-waiting");
     ctl.run("install", "--yes", "--adopt=events", PENDING).exits(0);
     assertThat(ctl.run("doctor").out()).doesNotContain("adoption-");

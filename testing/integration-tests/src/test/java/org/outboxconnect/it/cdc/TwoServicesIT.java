@@ -87,7 +87,7 @@ class TwoServicesIT {
 
     assertThatThrownBy(() -> PIPELINE.rest().create(service.connectorWithout(key)))
         .isInstanceOf(ConnectRestException.class)
-        .hasMessageContainingAll("400", "rely on slot");
+        .hasMessageContainingAll("400", "is registered for slot");
   }
 
   /** Debezium waits for the names of its metrics before it reads anything: a minute, twice. */
