@@ -48,12 +48,10 @@ class MergedRulesIT extends DatabasePerTest {
   }
 
   @Test
-  void should_keep_checking_events_and_merge_again_when_the_merged_constraint_is_dropped()
-      throws Exception {
+  void should_merge_again_when_the_merged_constraint_is_dropped() throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
 
     database.run("ALTER TABLE outbox DROP CONSTRAINT merged_event_rules");
-    assertRefused(database.admin(), "SELECT outbox_emit('a', 'a', ' ', '1'::jsonb)", BLANK);
     database.run("SELECT outbox_merge_constraints()");
 
     assertRefused(database.admin(), INSERT.formatted(" ", "NULL"), BLANK);

@@ -42,7 +42,7 @@ class OldMinorIT {
       sql.execute("CREATE TABLE other AS SELECT 1 AS n");
       sql.execute("CREATE PUBLICATION billing FOR TABLE outbox WITH (publish = 'insert')");
 
-      assertThat(ctl.run("doctor").exits(1).out()).contains("`outboxctl recover`");
+      assertThat(ctl.run("doctor").exits(1).out()).contains("slot-inactive");
 
       assertThat(ctl.run("recover", "--yes").exits(0).text()).doesNotContain("may have lost");
 
