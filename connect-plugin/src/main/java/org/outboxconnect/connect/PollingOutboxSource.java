@@ -44,7 +44,7 @@ public final class PollingOutboxSource extends SourceConnector {
       Polls an outbox table for unpublished rows, sends them, and sets `published_at` once the \
       broker has acknowledged them. Use it where logical replication is unavailable. The key, \
       value and headers of its records equal those of the CDC relay. \
-      [Polling](../guides/polling.md) describes the setup. With `database.url` it relays from \
+      [Polling](../guides/embedded-relay.md#in-kafka-connect) describes the setup. With `database.url` it relays from \
       [MySQL and other SQL databases](../guides/other-sql-databases.md), where leases replace the \
       locks and sessions that are described here.
 
@@ -74,7 +74,7 @@ public final class PollingOutboxSource extends SourceConnector {
       attempts.
       - An event larger than any that its topic has accepted is sent individually, so later events \
       cannot arrive before it. On an exactly-once worker, a rejection parks it immediately and \
-      restarts the task; see [topic limits](../reference/delivery.md#topic-limits-and-deleted-topics). \
+      restarts the task; see [topic limits](../operations/undeliverable-events.md#topic-limits). \
       After other rejections, events that were already in flight can arrive first.
       - A topic that Connect cannot create is an outage too, and costs a task restart. To park \
       such events instead, list the types that have a topic in `aggregate.types`.

@@ -31,27 +31,24 @@ class ReferencePagesTest {
         --db-password-ref '${dir:/etc/outbox/secrets:db-password}'
       ```
 
-      This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json), with the database's address and login filled in. To create it yourself, [give the workers the variables and the password file](../guides/connectors.md#worker-properties), and post that file to Connect:
-
-      ```json
-      %2$s```
+      This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json), with the database's address and login filled in. To create it yourself, [give the workers the variables and the password file](../guides/connectors.md#worker-properties), and post that file to Connect.
 
       [Connector presets](connector-presets.md) explains each key. See also [`OutboxConverter`](OutboxConverter.md) and [`OutboxInterceptor`](OutboxInterceptor.md).
       """;
 
-  static List<ReferencePage> pages() throws IOException {
+  static List<ReferencePage> pages() {
     return List.of(
         new ReferencePage(
             PollingOutboxSource.class,
             "Source connector",
             PollingOutboxSource.OVERVIEW_DOC,
-            EXAMPLE.formatted("polling", preset("polling")),
+            EXAMPLE.formatted("polling"),
             PollingConfig.CONFIG_DEF),
         new ReferencePage(
             OutboxCdcSource.class,
             "Source connector",
             OutboxCdcSource.OVERVIEW_DOC,
-            EXAMPLE.formatted("cdc", preset("cdc")),
+            EXAMPLE.formatted("cdc"),
             new OutboxCdcSource().config(),
             "Other keys are passed to Debezium. A key that looks like a misspelling of a known one is refused."));
   }

@@ -129,22 +129,14 @@ public record ReferencePage(
 
         %s
 
-        - Name shown: %s
-        - Group: %s
-        - Type: %s
-        - Default: %s
-        - Valid values: %s
-        - Importance: %s
+        Type: %s. Default: %s.%s
         """
         .formatted(
             key.name,
             key.documentation,
-            key.displayName,
-            key.group,
             lowerCase(key.type),
             defaultText(key.defaultValue),
-            key.validator == null ? "any" : key.validator,
-            lowerCase(key.importance));
+            key.validator == null ? "" : " Valid values: " + key.validator + ".");
   }
 
   private static String defaultText(@Nullable Object value) {

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.testing.Manual;
 import org.outboxconnect.testing.RequiredTool;
 
 /** A slot that is lost, dropped to free its WAL, or dropped for good. */
@@ -55,11 +56,11 @@ class LostSlotIT extends DatabasePerTest {
   void should_drop_the_slot_and_bring_it_back_with_the_commands_of_the_manual() throws Exception {
     Shell shell = new Shell(database.server(), database.name());
 
-    shell.bash(Readme.commands("slot-recovery.md", "### Dropping it with psql").get(0));
+    shell.bash(Manual.only("docs/operations/slot-recovery.md", "drop-slot"));
     assertThat(database.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
     assertThat(database.texts(PROBLEM)).containsExactly("slot_dropped");
 
-    shell.bash(Readme.commands("slot-recovery.md", "## The SQL files").get(0));
+    shell.bash(Manual.only("docs/operations/slot-recovery.md", "create-slot"));
     assertThat(database.texts(PROBLEM)).containsExactly("null");
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
   }

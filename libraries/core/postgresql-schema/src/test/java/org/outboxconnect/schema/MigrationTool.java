@@ -16,6 +16,7 @@ import liquibase.resource.DirectoryResourceAccessor;
 import liquibase.resource.ResourceAccessor;
 import org.flywaydb.core.Flyway;
 import org.outboxconnect.schema.SchemaScripts.Script;
+import org.outboxconnect.testing.Manual;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Runs all migrations of outbox and inbox as a role, in the first schema of its search path. */
@@ -96,7 +97,7 @@ enum MigrationTool {
 
   /** Repeats the documented change set for each migration. */
   private static String changeLog() {
-    String changeSet = Readme.theBlock("docs/guides/install.md", "xml");
+    String changeSet = Manual.only("docs/guides/install.md", "change-set");
     StringBuilder xml =
         new StringBuilder(
             """

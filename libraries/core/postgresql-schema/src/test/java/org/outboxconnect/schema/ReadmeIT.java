@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.schema.Readme.Block;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.Manual;
+import org.outboxconnect.testing.Manual.Block;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the psql commands and SQL statements of the pages on the schema, from top to bottom. */
@@ -24,9 +25,13 @@ class ReadmeIT {
   @RequiredTool("psql")
   void should_do_what_it_says_when_all_its_commands_and_statements_are_run() throws Exception {
     List<Block> blocks =
-        Stream.of("guides/install", "guides/security", "operations/partitioning", "reference/sql")
-            .flatMap(page -> Readme.blocks("docs/" + page + ".md").stream())
-            .filter(block -> List.of("shell", "sql").contains(block.language()))
+        Stream.of(
+                "guides/install",
+                "guides/database-review",
+                "guides/security",
+                "operations/partitioning",
+                "reference/sql")
+            .flatMap(page -> Manual.blocks(Manual.read("docs/" + page + ".md"), "schema").stream())
             .toList();
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer server =
@@ -57,7 +62,7 @@ class ReadmeIT {
           "UPDATE outbox SET created_at = now() - interval '9 days', published_at = now() - interval '8 days' WHERE payload = '1'");
 
       database.run(
-          Readme.theBlock("docs/operations/housekeeping.md", "sql")
+          Manual.only("docs/operations/housekeeping.md", "cleanup")
               .lines()
               .filter(line -> line.matches("(DO|SELECT) .*;"))
               .toArray(String[]::new));
@@ -68,10 +73,10 @@ class ReadmeIT {
   }
 
   private static void run(Shell shell, Block block) throws Exception {
-    if (block.language().equals("shell")) {
-      shell.run(0, List.of("bash", "-e", "-c", block.code()));
-    } else {
+    if (block.language().equals("sql")) {
       shell.psql("-c", block.code());
+    } else {
+      shell.run(0, List.of("bash", "-e", "-c", block.code()));
     }
   }
 

@@ -3,7 +3,6 @@ package org.outboxconnect.operations.internal.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.operations.internal.UserDatabase.command;
 
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +25,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.Manual;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What users do to the database of a running connector, and the connectors beside it. */
@@ -174,14 +174,7 @@ class ResetsAndMovesIT {
   @Test
   @RequiredTool("pg_dump")
   void should_report_no_gap_after_a_move_by_logical_replication() throws Exception {
-    String page = Files.readString(Installation.ROOT.resolve("docs/operations/upgrading.md"));
-    List<String> steps =
-        Pattern.compile("(?ms)^```shell\n(.*?)^```$")
-            .matcher(
-                page.split("\n### Moving by logical replication\n", -1)[1].split("\n## ", -1)[0])
-            .results()
-            .map(block -> block.group(1))
-            .toList();
+    List<String> steps = Manual.marked("docs/operations/upgrading.md", "move");
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer first = UserDatabase.startServer(folder);
         PostgresServer second = UserDatabase.startServer(folder)) {

@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.concurrent.FutureTask;
@@ -11,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.testing.Manual;
 
 /** Runs the manual's backfill, as it stands on the page. */
 @Tag("extended")
@@ -20,12 +20,11 @@ class BackfillIT {
 
   @Test
   void should_write_the_current_state_once_when_rows_change_concurrently() throws Exception {
-    String page = Files.readString(Installation.ROOT.resolve("docs/operations/replay.md"));
-    int start = page.indexOf("DO $$");
+    String command = Manual.only("docs/operations/replay.md", "backfill");
     FutureTask<Void> backfill =
         new FutureTask<>(
             () -> {
-              shop.run(page.substring(start, page.indexOf("```", start)));
+              shop.run(command);
               return null;
             });
     shop.ctl().withoutConnect().withoutKafka().run("install", "--yes", "--relay=polling").exits(0);

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.testing.Manual;
 import org.outboxconnect.testing.RequiredTool;
 
 /** From two shards to three while services write, by the commands of sharding.md. */
@@ -22,7 +23,7 @@ class ChangeShardsPathIT {
     ShardSet two = new ShardSet(PIPELINE, 2);
     two.replaceTheOnlyRelay();
     two.createConnectors();
-    List<String> commands = ReadmeCommands.of("sharding.md", "## Changing the number of shards");
+    List<String> commands = Manual.marked("docs/operations/sharding.md", "change-shards");
     assertThat(commands).hasSize(2);
 
     try (ShardLoad load = ShardLoad.start(PIPELINE);

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.testing.Manual;
 
 /** The packaged connector with the keys that security.md adds for TLS, and SCRAM as the login. */
 @Tag("extended")
@@ -96,11 +97,9 @@ class DatabaseTlsIT {
   private ConnectorFile trusting(ServerCertificate server) throws IOException {
     Path root = Files.createTempFile(folder, "root", ".pem");
     Files.writeString(root, server.certificate());
-    String readme = Files.readString(CdcPipeline.root().resolve("docs/guides/security.md"));
-    String chapter = readme.substring(readme.indexOf("\n## TLS to PostgreSQL\n") + 1);
     List<MatchResult> rows =
         Pattern.compile("^\\| `(database[^`]+)` \\| `([^`]+)` \\|", Pattern.MULTILINE)
-            .matcher(chapter.substring(0, chapter.indexOf("\n## ")))
+            .matcher(Manual.only("docs/guides/security.md", "tls-keys"))
             .results()
             .toList();
     assertThat(rows).hasSize(2);

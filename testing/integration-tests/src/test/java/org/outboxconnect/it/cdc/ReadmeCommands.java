@@ -2,33 +2,21 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** The commands in the documentation, as readers copy them. */
 public final class ReadmeCommands {
-
-  private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
 
   private static final String OUTBOXCTL =
       "outboxctl() { '%s/bin/java' -XX:TieredStopAtLevel=1 -jar operations/target/outboxctl.jar \"$@\"; }\n"
           .formatted(System.getProperty("java.home"));
 
   private ReadmeCommands() {}
-
-  /** The shell blocks under a heading of a page in docs/operations, in their order. */
-  public static List<String> of(String page, String heading) throws IOException {
-    String text = Files.readString(CdcPipeline.root().resolve("docs/operations").resolve(page));
-    String section = text.substring(text.indexOf("\n" + heading + "\n")).split("\n##", -1)[1];
-    return SHELL_BLOCK.matcher(section).results().map(block -> block.group(1)).toList();
-  }
 
   /**
    * Runs the packaged outboxctl as the superuser, confirms its plan, and requires it to succeed.

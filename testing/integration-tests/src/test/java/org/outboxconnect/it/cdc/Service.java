@@ -1,7 +1,6 @@
 package org.outboxconnect.it.cdc;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.LinkedHashMap;
@@ -12,6 +11,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.testing.Manual;
 
 /**
  * A service that shares worker and database with others, as docs/guides/connectors.md describes.
@@ -59,11 +59,9 @@ record Service(CdcPipeline pipeline, String name) {
 
   /** The third column of the table by its first, for another service than the one it shows. */
   Map<String, String> keys() throws IOException {
-    String page = Files.readString(CdcPipeline.root().resolve("docs/guides/connectors.md"));
-    String chapter = page.substring(page.indexOf("\n## Several services\n") + 1);
     Map<String, String> keys = new LinkedHashMap<>();
     Pattern.compile("^\\| `([^`]+)`[^|]*\\| `[^`]+` \\| `([^`]+)` \\|", Pattern.MULTILINE)
-        .matcher(chapter.substring(0, chapter.indexOf("\n## ")))
+        .matcher(Manual.only("docs/guides/connectors.md", "service-keys"))
         .results()
         .forEach((MatchResult row) -> keys.put(row.group(1), row.group(2).replace("orders", name)));
     return keys;

@@ -5,6 +5,7 @@ import java.util.stream.IntStream;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.Manual;
 
 /** The connectors that share the outbox of a pipeline, and the commands of sharding.md for them. */
 record ShardSet(CdcPipeline pipeline, int number) {
@@ -14,7 +15,7 @@ record ShardSet(CdcPipeline pipeline, int number) {
    */
   void replaceTheOnlyRelay() throws Exception {
     pipeline.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox");
-    for (String command : ReadmeCommands.of("sharding.md", "## Setting up shards")) {
+    for (String command : Manual.marked("docs/operations/sharding.md", "set-up-shards")) {
       run(
           command
               .replace("'public'", "'sales'")

@@ -7,13 +7,14 @@ import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.testing.Manual;
 
 /** One relay takes over from the other, by the commands of docs/operations/switching-relays.md. */
 abstract sealed class RelayChange implements Fault {
 
   static final String POLLING = "outbox-polling";
 
-  private static final String PAGE = "switching-relays.md";
+  private static final String PAGE = "docs/operations/switching-relays.md";
 
   /** Events that are committed while neither relay runs. */
   static final int MEANWHILE = 500;
@@ -122,14 +123,13 @@ abstract sealed class RelayChange implements Fault {
   /** The steps after the CDC connector has stopped. */
   static void toPolling(CdcPipeline pipeline, PollingHost host) throws Exception {
     pipeline.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
-    ReadmeCommands.run(
-        pipeline, ReadmeCommands.of("slot-recovery.md", "### Dropping it with psql").get(0));
-    ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
+    ReadmeCommands.run(pipeline, Manual.only("docs/operations/slot-recovery.md", "drop-slot"));
+    ReadmeCommands.run(pipeline, Manual.only(PAGE, "to-polling"));
     host.start(pipeline);
   }
 
   /** The step between the end of the polling relay and the start of the CDC connector. */
   static void prepareCdc(CdcPipeline pipeline) throws Exception {
-    ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From polling to CDC").get(0));
+    ReadmeCommands.run(pipeline, Manual.only(PAGE, "to-cdc"));
   }
 }

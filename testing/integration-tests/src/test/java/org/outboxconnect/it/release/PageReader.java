@@ -12,16 +12,17 @@ import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.regex.Pattern;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.FreePorts;
+import org.outboxconnect.testing.Manual;
+import org.outboxconnect.testing.Manual.Block;
 
 /**
- * Pastes the commands of a page in their order, and changes only addresses. The worker starts
- * without our plugin and our properties, and has only the config providers of the page's
- * properties.
+ * Pastes the commands that a page marks as {@code walkthrough} in their order, and changes only
+ * addresses. The worker starts without our plugin and our properties, and has only the config
+ * providers of the page's properties.
  */
 abstract class PageReader implements AutoCloseable {
 
@@ -36,13 +37,13 @@ abstract class PageReader implements AutoCloseable {
   PageReader(Path release, Path home, String file) throws IOException, SQLException {
     Path plugins = Files.createDirectory(home.resolve("plugins"));
     secrets = Files.createDirectory(home.resolve("secrets"));
-    String text =
-        Files.readString(CdcPipeline.root().resolve(file)).replace(SECRETS, secrets.toString());
+    String text = Manual.read(file).replace(SECRETS, secrets.toString());
     EmbeddedStackBuilder builder =
         EmbeddedStack.builder().pluginFolder(plugins).workerSetting("config.providers", "");
-    if (text.contains("mkdir -p " + secrets)) {
-      blocks(text, "properties")
+    if (text.contains("<!-- command: worker -->")) {
+      Manual.blocks(text, "worker")
           .get(0)
+          .code()
           .lines()
           .map(line -> line.split("=", 2))
           .forEach(setting -> builder.workerSetting(setting[0], setting[1]));
@@ -54,7 +55,8 @@ abstract class PageReader implements AutoCloseable {
             .replace("/opt/connect/plugins", plugins.toString())
             .replace("http://localhost:8083", stack.connect().worker(0).restUrl())
             .replace("localhost:9092", stack.broker().bootstrapServers());
-    commands = new ArrayDeque<>(blocks("bash"));
+    commands =
+        new ArrayDeque<>(Manual.blocks(page, "walkthrough").stream().map(Block::code).toList());
     terminal = new Terminal(home);
     terminal.run("ln -s '%s'/*.tar.gz .".formatted(release));
     terminal.run("export OUTBOX_MONITOR_LISTEN=127.0.0.1:" + FreePorts.next());
@@ -109,16 +111,9 @@ abstract class PageReader implements AutoCloseable {
     return commands.remove();
   }
 
-  final List<String> blocks(String language) {
-    return blocks(page, language);
-  }
-
-  private static List<String> blocks(String page, String language) {
-    return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
-        .matcher(page)
-        .results()
-        .map(block -> block.group(1))
-        .toList();
+  /** The block with this marker, with the addresses of this test's servers. */
+  final String marked(String name) {
+    return Manual.blocks(page, name).get(0).code();
   }
 
   @Override

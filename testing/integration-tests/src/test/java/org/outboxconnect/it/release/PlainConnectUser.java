@@ -14,7 +14,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.Wait;
 
-/** Follows docs/guides/kafka-connect.md. */
+/** Follows the steps of docs/guides/install.md that need no outboxctl. */
 final class PlainConnectUser extends PageReader {
 
   private static final String UUID = "\\p{XDigit}{8}-[-\\p{XDigit}]{27}";
@@ -23,7 +23,7 @@ final class PlainConnectUser extends PageReader {
   private final Receiver chat = new Receiver();
 
   PlainConnectUser(Path release, Path home) throws IOException, SQLException {
-    super(release, home, "docs/guides/kafka-connect.md");
+    super(release, home, "docs/guides/install.md");
   }
 
   void installsTheJars() throws IOException {
@@ -40,7 +40,7 @@ final class PlainConnectUser extends PageReader {
   }
 
   void postsTheConnector() throws IOException {
-    ConnectorFile shown = ConnectorFile.parse(blocks("json").get(0));
+    ConnectorFile shown = ConnectorFile.parse(marked("connector"));
     ConnectorFile preset =
         ConnectorFile.parse(terminal.run("cat connector-configs/outbox-cdc.json"));
     assertThat(shown.keys())
@@ -49,7 +49,7 @@ final class PlainConnectUser extends PageReader {
         .hasSize(5)
         .allMatch(key -> key.startsWith("database."));
 
-    terminal.save("outbox.json", blocks("json").get(0));
+    terminal.save("outbox.json", marked("connector"));
     assertThat(paste("@outbox.json")).doesNotContain("error_code");
     stack.connect().rest().awaitRunning("outbox");
     assertThat(paste("/status")).contains("RUNNING");
@@ -59,13 +59,12 @@ final class PlainConnectUser extends PageReader {
     String id =
         Pattern.compile(UUID).matcher(paste("outbox_write")).results().toList().get(0).group();
 
-    assertThat(paste("kafka-console-consumer.sh"))
-        .contains(blocks("text").get(0).replaceAll(UUID, id));
+    assertThat(paste("kafka-console-consumer.sh")).contains(marked("record").replaceAll(UUID, id));
   }
 
   void getsAnAlert() throws IOException {
     terminal.save(
-        "monitor.yaml", blocks("yaml").get(0).replace("https://chat.example.com/", chat.url()));
+        "monitor.yaml", marked("monitor").replace("https://chat.example.com/", chat.url()));
     try (ChildProcess monitor = terminal.start(next("replication-slot-monitor"));
         TopicReader topic = new TopicReader(stack.broker().bootstrapServers(), "order.events")) {
       paste("/stop");
