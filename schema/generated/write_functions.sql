@@ -67,9 +67,14 @@ BEGIN
   DECLARE
     counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
     written bigint := 0;
+    is_counted boolean := current_setting('transaction_isolation') = 'read committed';
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' THEN
+    IF is_counted AND cardinality(ids) >= 8 THEN
+      is_counted := 16 < set_config(
+        'outbox.large_calls', (coalesce(nullif(current_setting('outbox.large_calls', true), ''), '0')::integer + 1)::text, true)::integer;
+    END IF;
+    IF is_counted THEN
       written := set_config(counter, '0', true)::bigint;
       WITH inserted AS (
         INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (
@@ -269,9 +274,14 @@ BEGIN
   DECLARE
     counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
     written bigint := 0;
+    is_counted boolean := current_setting('transaction_isolation') = 'read committed';
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' THEN
+    IF is_counted AND cardinality(ids) >= 8 THEN
+      is_counted := 16 < set_config(
+        'outbox.large_calls', (coalesce(nullif(current_setting('outbox.large_calls', true), ''), '0')::integer + 1)::text, true)::integer;
+    END IF;
+    IF is_counted THEN
       written := set_config(counter, '0', true)::bigint;
       WITH inserted AS (
         INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient) SELECT id, aggregate_type, aggregate_id, event_type, payload, headers, true FROM (

@@ -10,6 +10,10 @@
 -- The array form has to keep the order of its events, so it stops at the first taken ID and writes the rest one by one.
 -- ON CONFLICT alone would go on with the next event. The statement therefore counts its inserted rows in a setting, and
 -- takes an event only if all earlier ones were inserted. A trigger that writes events counts in a setting of its own.
+--
+-- That counting makes each event about a third more expensive, so a call with eight or more events catches the unique
+-- violation under READ COMMITTED too. Only 16 calls of a transaction do so, because a transaction with more than 64
+-- subtransactions slows other sessions down.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -42,9 +46,14 @@ AS $function$
   DECLARE
     counter CONSTANT text := 'outbox.written_' || pg_trigger_depth()::text;
     written bigint := 0;
+    is_counted boolean := current_setting('transaction_isolation') = 'read committed';
     event record;
   BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' THEN
+    IF is_counted AND cardinality(ids) >= 8 THEN
+      is_counted := 16 < set_config(
+        'outbox.large_calls', (coalesce(nullif(current_setting('outbox.large_calls', true), ''), '0')::integer + 1)::text, true)::integer;
+    END IF;
+    IF is_counted THEN
       written := set_config(counter, '0', true)::bigint;
       WITH inserted AS (
         {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed

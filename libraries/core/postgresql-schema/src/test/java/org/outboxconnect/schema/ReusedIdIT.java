@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,13 +82,34 @@ class ReusedIdIT extends DatabasePerTest {
 
   @ParameterizedTest
   @EnumSource(names = {"WRITE", "WRITE_ONE"})
-  void should_use_no_subtransaction_under_read_committed(Way way) throws SQLException {
+  void should_use_no_subtransaction_for_a_few_events_under_read_committed(Way way)
+      throws SQLException {
     database.run("BEGIN");
     way.send(database.admin(), event(1), event(2), event(3).withId(null));
 
     assertThat(database.texts("SELECT xmin = pg_current_xact_id()::xid FROM outbox"))
         .containsExactly("t", "t", "t");
     database.run("COMMIT");
+  }
+
+  @Test
+  void should_keep_the_order_of_large_calls_and_use_few_subtransactions() throws SQLException {
+    database.run("BEGIN");
+    for (int call = 0; call < 100; call++) {
+      // Every fifth call reuses the ID in its middle.
+      boolean reusesId = call % 5 == 0;
+      Event.write(
+          database.admin(),
+          IntStream.range(10 * call, 10 * call + 10)
+              .mapToObj(n -> reusesId && n % 10 == 4 ? event(n) : event(n).withId(null))
+              .toArray(Event[]::new));
+    }
+    database.run("COMMIT");
+
+    assertThat(database.texts("SELECT payload FROM outbox ORDER BY position"))
+        .containsExactlyElementsOf(IntStream.range(0, 1_000).mapToObj(String::valueOf).toList());
+    assertThat(database.texts("SELECT count(DISTINCT xmin::text) BETWEEN 2 AND 17 FROM outbox"))
+        .containsExactly("t");
   }
 
   @Test
