@@ -91,6 +91,7 @@ final class CdcSimulation {
       settings.put(required, "outbox");
     }
     settings.put("reader", "direct");
+    settings.put("max.batch.size", "12"); // so that small batches count as a backlog too
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("retriable.restart.connector.wait.ms", "250");
     settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");

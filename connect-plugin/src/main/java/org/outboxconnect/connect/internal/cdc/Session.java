@@ -63,6 +63,7 @@ final class Session implements SlotSession {
 
   private boolean isHeartbeatSkipped;
   private volatile List<Baseline> baselines = List.of();
+  private volatile boolean mayHaveNewBaselines;
   private @Nullable Records records;
   private volatile @Nullable Dispatcher dispatcher;
 
@@ -121,6 +122,7 @@ final class Session implements SlotSession {
     records =
         new TableThenSlot(
             baselines,
+            () -> mayHaveNewBaselines,
             new FilteredStream(store, config, changes, origin, delivered, baselines),
             store,
             progress.unsettled,
@@ -216,9 +218,11 @@ final class Session implements SlotSession {
     }
     findings = checked;
     progress.report(checked);
+    mayHaveNewBaselines = true;
     if (!store.pendingRows().baselines(true).equals(baselines)) {
       throw new RetriableException("The baselines of the slot's outboxes have changed");
     }
+    mayHaveNewBaselines = false;
   }
 
   private void logSkipping(boolean isSkipped) {

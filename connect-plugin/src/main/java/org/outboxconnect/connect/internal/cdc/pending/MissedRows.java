@@ -54,6 +54,7 @@ final class MissedRows {
   private final Map<RowKey, Expected> expected = new LinkedHashMap<>();
 
   private long highestArrived = Long.MIN_VALUE;
+  private boolean isLastArrivalNew;
   private long fullSweepAfter = Long.MIN_VALUE;
   private long nextFullSweepNanos;
 
@@ -74,9 +75,23 @@ final class MissedRows {
     }
     long[] positions = keys.stream().mapToLong(RowKey::position).sorted().toArray();
     if (positions.length > 0) {
+      isLastArrivalNew = !scan.isComplete(positions[0]);
       highestArrived = Math.max(highestArrived, positions[positions.length - 1]);
       scan.pass(positions);
     }
+  }
+
+  /**
+   * Whether the positions alone prove that the slot has missed no row before the rows that have
+   * arrived last. They prove nothing if they repeat, as after a reset of the sequence.
+   */
+  boolean hasNoGap() {
+    return isLastArrivalNew && expected.isEmpty() && scan.isComplete(highestArrived);
+  }
+
+  /** The position up to which each row has arrived or is expected. */
+  long completeUntil() {
+    return scan.completeUntil();
   }
 
   /** Looks up the gaps below the rows that have arrived. Without a gap, it needs no query. */

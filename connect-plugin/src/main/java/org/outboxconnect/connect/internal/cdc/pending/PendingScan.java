@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 
@@ -23,12 +25,18 @@ final class PendingScan {
     long[] positions(long after, long until);
   }
 
+  /** The limit of {@link #beyondGap}. A forgotten position only costs another query. */
+  private static final int MAX_BEYOND_GAP = 10_000;
+
   private record Open(PendingStore.Writer writer, long after) {}
 
   private final PendingStore store;
   private final OutboxName outbox;
   private final long start;
-  private Map<String, Open> open = Map.of();
+  private Map<String, Open> open = new HashMap<>();
+
+  /** The known positions that do not directly follow the complete range. */
+  private final NavigableSet<Long> beyondGap = new TreeSet<>();
 
   /** Each row up to this position has been found, is known, or belongs to an open writer. */
   private long cursor;
@@ -139,19 +147,46 @@ final class PendingScan {
 
   /** Whether each row up to this position has been found, and no further one can appear. */
   boolean isComplete(long position) {
-    return cursor >= position && !hasWriterBelow(position);
+    return completeUntil() >= position;
   }
 
-  /** Moves the cursor over the positions that directly follow it, whose rows are known. */
+  /** The highest position for which {@link #isComplete} is true. */
+  long completeUntil() {
+    return open.values().stream().mapToLong(Open::after).reduce(cursor, Math::min);
+  }
+
+  /**
+   * Notes positions whose rows are known, in any order of calls. A range in which every position is
+   * known is complete without a query, because no open writer can have a row in it.
+   */
   void pass(long[] sortedPositions) {
+    long complete = completeUntil();
     for (long position : sortedPositions) {
       if (position - 1 == cursor) {
         cursor = position;
       }
+      if (position - 1 == complete) {
+        complete = position;
+      } else if (position > complete
+          && beyondGap.add(position)
+          && beyondGap.size() > MAX_BEYOND_GAP) {
+        beyondGap.pollFirst();
+      }
     }
+    while (!beyondGap.isEmpty() && beyondGap.first() - 1 <= complete) {
+      complete = Math.max(complete, beyondGap.first());
+      beyondGap.pollFirst();
+    }
+    skipTo(complete);
+  }
+
+  private void skipTo(long position) {
+    cursor = Math.max(cursor, position);
+    open.replaceAll((name, each) -> new Open(each.writer, Math.max(each.after, position)));
   }
 
   void rewind() {
     cursor = start;
+    beyondGap.clear();
   }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -63,6 +64,7 @@ public final class TableThenSlot implements Records {
   private final List<Baseline> baselines;
   private final Map<String, Baseline> baselineOf = new HashMap<>();
   private final Map<String, MissedRows> missed = new LinkedHashMap<>();
+  private final BooleanSupplier mayHaveNewBaselines;
   private final CdcStore store;
   private final FilteredStream slot;
   private final TablePass pass;
@@ -70,21 +72,32 @@ public final class TableThenSlot implements Records {
   private final ChangeInspector inspector;
   private final Duration sweepInterval;
   private final Ticker ticker;
-  private List<SourceRecord> buffer = new ArrayList<>();
+
+  /** The number of buffered changes from which the slot probably has more. */
+  private final int backlogBatch;
+
+  private final List<SourceRecord> buffer = new ArrayList<>();
   private Step step = Step.READ_TABLES;
   private Position previous;
   private long streamedLsn;
   private long nextSweepNanos;
   private @Nullable Long checkedPublication;
 
+  /**
+   * Creates the sequence of one session.
+   *
+   * @param mayHaveNewBaselines whether another thread may have stored other baselines than these
+   */
   public TableThenSlot(
       List<Baseline> baselines,
+      BooleanSupplier mayHaveNewBaselines,
       FilteredStream slot,
       CdcStore store,
       UnsettledRows unsettled,
       CdcConfig config,
       Ticker ticker) {
     this.baselines = baselines;
+    this.mayHaveNewBaselines = mayHaveNewBaselines;
     this.store = store;
     this.slot = slot;
     this.pass = new TablePass(baselines, store, unsettled, ticker);
@@ -92,6 +105,7 @@ public final class TableThenSlot implements Records {
     this.inspector = new ChangeInspector(config.given());
     this.sweepInterval = config.heartbeatInterval();
     this.ticker = ticker;
+    this.backlogBatch = config.batchRecords() / 4;
     this.previous = slot.start();
     this.nextSweepNanos = ticker.nanos();
     for (Baseline baseline : baselines) {
@@ -124,8 +138,32 @@ public final class TableThenSlot implements Records {
       return rows;
     }
     step = Step.READ_SLOT;
-    var unused = store.runUnlessLocked(this::searchMissedRows);
-    return mustReadAhead() ? List.of() : takeBuffer();
+    int count = countToSend();
+    var unused = store.runUnlessLocked(() -> searchMissedRows(count == buffer.size()));
+    return mustReadAhead() ? List.of() : take(count);
+  }
+
+  /**
+   * Returns how many of the buffered changes are sent now. Concurrent writers leave gaps at the end
+   * of nearly every batch of a backlog. The next batch usually fills them, so the changes from the
+   * first gap on wait for it, which saves a query.
+   */
+  private int countToSend() {
+    if (buffer.size() < backlogBatch) {
+      return buffer.size();
+    }
+    Map<String, Long> completeUntil = new HashMap<>();
+    missed.forEach((name, rows) -> completeUntil.put(name, rows.completeUntil()));
+    int beforeGap = 0;
+    for (SourceRecord change : buffer) {
+      RowKey key = CdcEvent.rowKeyOf(change);
+      if (key != null
+          && key.position() > completeUntil.getOrDefault(key.outbox(), Long.MAX_VALUE)) {
+        break;
+      }
+      beforeGap++;
+    }
+    return 2 * beforeGap > buffer.size() ? beforeGap : buffer.size();
   }
 
   private void readSlot(Set<String> outboxes) throws SQLException, InterruptedException {
@@ -152,8 +190,11 @@ public final class TableThenSlot implements Records {
    * checked, because a table is locked.
    */
   private boolean isPublicationUnchanged() throws SQLException {
+    if (buffer.isEmpty() || isCompleteWithoutQuery()) {
+      return true;
+    }
     long version = slot.moment().publishedTables();
-    if (buffer.isEmpty() || (checkedPublication != null && checkedPublication == version)) {
+    if (checkedPublication != null && checkedPublication == version) {
       return true;
     }
     return store.runUnlessLocked(
@@ -165,6 +206,24 @@ public final class TableThenSlot implements Records {
           }
           checkedPublication = version;
         });
+  }
+
+  /**
+   * Whether the buffer can be sent without asking the server about the publication. A row that the
+   * slot has missed leaves a gap in the positions of its own outbox. An outbox that this session
+   * does not know yet is safe as long as it has no baseline, because its first baseline will
+   * include all of its earlier rows.
+   */
+  private boolean isCompleteWithoutQuery() {
+    return checkedPublication != null
+        && !mayHaveNewBaselines.getAsBoolean()
+        && buffer.stream().allMatch(this::followsWithoutGap);
+  }
+
+  private boolean followsWithoutGap(SourceRecord record) {
+    RowKey key = CdcEvent.rowKeyOf(record);
+    MissedRows rows = key == null ? null : missed.get(key.outbox());
+    return rows != null && rows.hasNoGap();
   }
 
   /**
@@ -182,7 +241,7 @@ public final class TableThenSlot implements Records {
         .allMatch(id -> id == 0 || snapshot.hasEnded(id));
   }
 
-  private void searchMissedRows() throws SQLException {
+  private void searchMissedRows(boolean mustLookUpGaps) throws SQLException {
     boolean isSweepDue = ticker.nanos() - nextSweepNanos >= 0;
     if (isSweepDue) {
       nextSweepNanos = ticker.nanos() + sweepInterval.toNanos();
@@ -194,7 +253,7 @@ public final class TableThenSlot implements Records {
         throw new RetriableException(
             "The slot has missed event [%s] of %s, so the pending rows are read from the table"
                 .formatted(lost.get().id(), lost.get().outbox()));
-      } else if (!buffer.isEmpty()) {
+      } else if (mustLookUpGaps && !buffer.isEmpty()) {
         rows.lookUpGaps();
       }
       if (isSweepDue) {
@@ -210,13 +269,13 @@ public final class TableThenSlot implements Records {
         && buffer.stream().mapToLong(inspector::size).sum() < MAX_BUFFERED_BYTES;
   }
 
-  private List<SourceRecord> takeBuffer() throws SQLException {
+  private List<SourceRecord> take(int count) throws SQLException {
+    List<SourceRecord> records = new ArrayList<>(buffer.subList(0, count));
     Set<RowKey> supplied = new HashSet<>();
     for (Baseline baseline : baselines) {
-      supplied.addAll(suppliedByTable(baseline));
+      supplied.addAll(suppliedByTable(baseline, records));
     }
-    List<SourceRecord> records = buffer;
-    buffer = new ArrayList<>();
+    buffer.subList(0, count).clear();
     if (!supplied.isEmpty()) {
       records.removeIf(record -> supplied.contains(CdcEvent.rowKeyOf(record)));
     }
@@ -227,12 +286,13 @@ public final class TableThenSlot implements Records {
   }
 
   /**
-   * Returns the buffered rows up to a baseline whose events need not be sent. A row that is gone
-   * counts only if it was transient, because any other event may exist only in the WAL.
+   * Returns the rows up to a baseline whose changes need not be sent. A row that is gone counts
+   * only if it was transient, because any other event may exist only in the WAL.
    */
-  private List<RowKey> suppliedByTable(Baseline baseline) throws SQLException {
+  private List<RowKey> suppliedByTable(Baseline baseline, List<SourceRecord> changes)
+      throws SQLException {
     String name = baseline.outbox().plainName();
-    List<CdcEvent> events = eventsOf(name, buffer).stream().filter(this::isUpToBaseline).toList();
+    List<CdcEvent> events = eventsOf(name, changes).stream().filter(this::isUpToBaseline).toList();
     if (events.isEmpty()) {
       return List.of();
     }

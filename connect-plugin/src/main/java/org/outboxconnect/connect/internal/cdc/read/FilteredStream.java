@@ -47,6 +47,7 @@ public final class FilteredStream {
   private boolean isBeforeDelivered;
 
   private Moment moment = Moment.NEVER;
+  private boolean isMomentOutdated;
 
   public FilteredStream(
       CdcStore store,
@@ -75,8 +76,17 @@ public final class FilteredStream {
     return delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
-  /** The state of the server at a moment after all polled changes were committed. */
-  public Moment moment() {
+  /**
+   * Returns the state of the server at a moment after all polled changes were committed, and throws
+   * if the stream may have omitted a change. One query covers all changes that are in the slot by
+   * then, so a backlog needs no further one.
+   */
+  public Moment moment() throws SQLException {
+    if (isMomentOutdated) {
+      moment = slot.observe();
+      stream.verify(moment);
+      isMomentOutdated = false;
+    }
     return moment;
   }
 
@@ -87,11 +97,7 @@ public final class FilteredStream {
    */
   public Batch poll(Set<String> outboxes) throws SQLException, InterruptedException {
     List<SourceRecord> changes = stream.poll();
-    // One query covers all changes that are in the slot by then, so a backlog needs no further one.
-    if (changes.stream().anyMatch(this::mayFollowMoment)) {
-      moment = slot.observe();
-      stream.verify(moment);
-    }
+    isMomentOutdated = isMomentOutdated || changes.stream().anyMatch(this::mayFollowMoment);
     Batch batch = new Batch(new ArrayList<>(changes.size()), new ArrayList<>());
     for (SourceRecord change : changes) {
       add(change, outboxes, batch);

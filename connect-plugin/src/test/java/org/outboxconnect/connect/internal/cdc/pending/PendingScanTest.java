@@ -32,6 +32,23 @@ class PendingScanTest {
     }
   }
 
+  @Test
+  void should_be_complete_without_a_query_once_a_gap_is_filled() throws Exception {
+    Table table = new Table(0);
+    table.isBusy = false;
+    table.open.add(new Writer(1));
+    table.lastPosition = 1;
+    PendingScan scan = new PendingScan(table.store(), OUTBOX, 0);
+    table.readPage(scan);
+
+    scan.pass(new long[] {2, 4});
+    assertThat(scan.completeUntil()).as("beside the writer of row 1").isZero();
+    scan.pass(new long[] {1});
+    assertThat(scan.completeUntil()).isEqualTo(2);
+    scan.pass(new long[] {3});
+    assertThat(scan.completeUntil()).isEqualTo(4);
+  }
+
   private static final class Writer {
     final int number;
     final List<Long> rows = new ArrayList<>();
