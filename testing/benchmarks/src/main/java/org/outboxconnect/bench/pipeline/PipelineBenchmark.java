@@ -140,7 +140,7 @@ public final class PipelineBenchmark implements Benchmark {
   }
 
   private static boolean isLongRound(int round) {
-    return round > 0 && round % 2 == 0;
+    return round % 2 == 1;
   }
 
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
@@ -200,7 +200,7 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Worker and broker each compile until they have relayed about two million events. */
   private int warmUpBacklogs() {
-    return scope == Scope.ALL || scope == Scope.BACKLOGS ? 1 : 3;
+    return scope == Scope.ALL ? 1 : 3;
   }
 
   private void busyRate(
