@@ -129,6 +129,11 @@ final class MemoryStore implements CdcStore, Catalog {
   }
 
   @Override
+  public boolean isShard() {
+    return false;
+  }
+
+  @Override
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
     using(Table.HEARTBEATS).onHeartbeat.accept(acknowledgedMicros);
     MemoryServer.Transaction transaction = server.begin();

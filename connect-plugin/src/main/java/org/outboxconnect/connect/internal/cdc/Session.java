@@ -63,7 +63,6 @@ final class Session implements SlotSession {
 
   private boolean isHeartbeatSkipped;
   private volatile List<Baseline> baselines = List.of();
-  private volatile boolean mayHaveNewBaselines;
   private @Nullable Records records;
   private volatile @Nullable Dispatcher dispatcher;
 
@@ -122,7 +121,6 @@ final class Session implements SlotSession {
     records =
         new TableThenSlot(
             baselines,
-            () -> mayHaveNewBaselines,
             new FilteredStream(store, config, changes, origin, delivered, baselines),
             store,
             progress.unsettled,
@@ -218,11 +216,9 @@ final class Session implements SlotSession {
     }
     findings = checked;
     progress.report(checked);
-    mayHaveNewBaselines = true;
     if (!store.pendingRows().baselines(true).equals(baselines)) {
       throw new RetriableException("The baselines of the slot's outboxes have changed");
     }
-    mayHaveNewBaselines = false;
   }
 
   private void logSkipping(boolean isSkipped) {

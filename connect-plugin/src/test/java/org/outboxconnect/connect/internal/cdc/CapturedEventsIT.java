@@ -75,6 +75,27 @@ class CapturedEventsIT {
   }
 
   @Test
+  void should_not_pass_an_event_of_an_outbox_that_takes_the_name_of_an_unrelated_table()
+      throws Exception {
+    database.run("CREATE TABLE unrelated ()", "SELECT outbox_create('public', 'second')");
+    database.install("SET outbox.table_name = second");
+    // Without further heartbeats, only the next event can reveal the change.
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(database.settings("heartbeat.interval.ms", "10000"))) {
+      task.await(0);
+      database.write("outbox_write", 1, 1);
+      task.pollUntil(() -> task.payloads.contains(1));
+
+      database.run("DROP TABLE unrelated", "ALTER TABLE second RENAME TO unrelated");
+      database.run("INSERT INTO unrelated VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '2')");
+      database.write("outbox_write", 3, 3);
+
+      task.pollUntil(() -> task.payloads.contains(3));
+      assertThat(task.payloads).containsExactly(1, 2, 3);
+    }
+  }
+
+  @Test
   void should_relay_only_outboxes_from_a_publication_of_all_tables() throws Exception {
     String columns =
         "(id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, position serial)";

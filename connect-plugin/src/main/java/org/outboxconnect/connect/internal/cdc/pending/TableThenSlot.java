@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -64,7 +63,7 @@ public final class TableThenSlot implements Records {
   private final List<Baseline> baselines;
   private final Map<String, Baseline> baselineOf = new HashMap<>();
   private final Map<String, MissedRows> missed = new LinkedHashMap<>();
-  private final BooleanSupplier mayHaveNewBaselines;
+  private final boolean isShard;
   private final CdcStore store;
   private final FilteredStream slot;
   private final TablePass pass;
@@ -83,21 +82,16 @@ public final class TableThenSlot implements Records {
   private long nextSweepNanos;
   private @Nullable Long checkedPublication;
 
-  /**
-   * Creates the sequence of one session.
-   *
-   * @param mayHaveNewBaselines whether another thread may have stored other baselines than these
-   */
   public TableThenSlot(
       List<Baseline> baselines,
-      BooleanSupplier mayHaveNewBaselines,
       FilteredStream slot,
       CdcStore store,
       UnsettledRows unsettled,
       CdcConfig config,
-      Ticker ticker) {
+      Ticker ticker)
+      throws SQLException {
     this.baselines = baselines;
-    this.mayHaveNewBaselines = mayHaveNewBaselines;
+    this.isShard = store.isShard();
     this.store = store;
     this.slot = slot;
     this.pass = new TablePass(baselines, store, unsettled, ticker);
@@ -209,14 +203,14 @@ public final class TableThenSlot implements Records {
   }
 
   /**
-   * Whether the buffer can be sent without asking the server about the publication. A row that the
-   * slot has missed leaves a gap in the positions of its own outbox. An outbox that this session
-   * does not know yet is safe as long as it has no baseline, because its first baseline will
-   * include all of its earlier rows.
+   * Whether the buffer can be sent without asking the server about the publication, because a row
+   * that the server has left out would have caused a gap in the positions. That reasoning fails for
+   * a shard, whose positions include other shards' rows, and for a change that the reader drops.
    */
   private boolean isCompleteWithoutQuery() {
     return checkedPublication != null
-        && !mayHaveNewBaselines.getAsBoolean()
+        && !isShard
+        && !slot.mayHaveDroppedChanges()
         && buffer.stream().allMatch(this::followsWithoutGap);
   }
 

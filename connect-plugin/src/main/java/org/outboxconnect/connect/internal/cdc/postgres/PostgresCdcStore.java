@@ -96,13 +96,17 @@ public final class PostgresCdcStore implements CdcStore {
           connector.hasOutboxConverter(),
           new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
     }
-    if (!connector.explicitTopics().isEmpty()
-        && database.one(IS_SHARD, row -> row.getBoolean(1), config.publication())) {
+    if (!connector.explicitTopics().isEmpty() && isShard()) {
       LOG.warn(
           "Records for topics [{}] keep their order only per key, because shards divide the keys. Those of different keys, or without a key, can overtake each other within a partition. [Hint: if consumers rely on that order, use one shard]",
           connector.explicitTopics());
     }
     return checked;
+  }
+
+  @Override
+  public boolean isShard() throws SQLException {
+    return database.one(IS_SHARD, row -> row.getBoolean(1), config.publication());
   }
 
   @Override

@@ -90,6 +90,11 @@ public final class FilteredStream {
     return moment;
   }
 
+  /** See {@link ChangeStream#mayHaveDroppedChanges}. */
+  public boolean mayHaveDroppedChanges() {
+    return stream.mayHaveDroppedChanges();
+  }
+
   /**
    * Returns the next changes, or none after a short wait.
    *

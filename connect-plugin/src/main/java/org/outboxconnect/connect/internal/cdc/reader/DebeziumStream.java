@@ -200,6 +200,12 @@ public final class DebeziumStream implements ChangeStream {
     unrelated.verify(moment);
   }
 
+  /** Only the task of the fast path can tell. */
+  @Override
+  public boolean mayHaveDroppedChanges() {
+    return !(task instanceof FastPath.Task fast) || fast.hasDroppedChanges();
+  }
+
   @Override
   public void confirm(Position position) throws InterruptedException {
     confirmed = position;

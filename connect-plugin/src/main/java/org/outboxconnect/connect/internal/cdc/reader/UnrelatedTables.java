@@ -78,9 +78,9 @@ final class UnrelatedTables {
    * happen if the table was added to the publication after the list was made. Debezium then skips
    * the table's changes.
    *
-   * <p>The exception makes the task reconnect with a new exclude list. The skipped events are not
-   * lost. The relay calls this method before it hands a later change to Connect, unless the table's
-   * rows will be read from the table anyway.
+   * <p>The skipped changes are not lost. The relay calls this method before it hands any later
+   * change to Connect, so the slot has not advanced past them. The exception makes the task
+   * reconnect with a new exclude list, and the slot then delivers the skipped changes again.
    */
   void verify(Moment moment) throws SQLException {
     if (publishesAllTables

@@ -35,6 +35,9 @@ public interface CdcStore extends AutoCloseable {
    */
   Findings register() throws SQLException;
 
+  /** Whether the publication has only a share of an outbox's aggregates. */
+  boolean isShard() throws SQLException;
+
   /**
    * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
    * {@code acknowledgedMicros} in the database. The view {@code outbox_status} computes the delay

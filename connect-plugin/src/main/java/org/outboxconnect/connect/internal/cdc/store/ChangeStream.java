@@ -28,6 +28,14 @@ public interface ChangeStream extends AutoCloseable {
    */
   default void verify(Moment moment) throws SQLException {}
 
+  /**
+   * Whether the reader may have dropped a change that the server has sent before the polled ones.
+   * If so, call {@link #verify} before those changes are sent.
+   */
+  default boolean mayHaveDroppedChanges() {
+    return false;
+  }
+
   /** Lets the slot advance to the commit LSN of a position. Any thread may call it. */
   void confirm(Position position) throws SQLException, InterruptedException;
 

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.reader.fast;
 
 import io.debezium.connector.postgresql.connection.Lsn;
+import io.debezium.connector.postgresql.connection.ReplicationMessage;
 import io.debezium.connector.postgresql.connection.ReplicationStream;
 import java.sql.SQLException;
 import java.util.concurrent.ExecutorService;
@@ -17,9 +18,12 @@ final class WaitingStream implements ReplicationStream {
   private final ReplicationStream stream;
   private final HandOver handOver;
   private final int idleMillis;
+  private final Runnable onDroppedChange;
   private final SocketPace pace = new SocketPace();
 
-  WaitingStream(ReplicationStream stream, HandOver handOver, int idleMillis) {
+  WaitingStream(
+      ReplicationStream stream, HandOver handOver, int idleMillis, Runnable onDroppedChange) {
+    this.onDroppedChange = onDroppedChange;
     this.stream = stream;
     this.handOver = handOver;
     this.idleMillis = idleMillis;
@@ -54,7 +58,7 @@ final class WaitingStream implements ReplicationStream {
 
   private boolean next(ReplicationMessageProcessor processor)
       throws SQLException, InterruptedException {
-    boolean found = stream.readPending(processor);
+    boolean found = stream.readPending(notingDroppedChanges(processor));
     if (found) {
       pace.count();
     }
@@ -64,7 +68,17 @@ final class WaitingStream implements ReplicationStream {
   @Override
   public void read(ReplicationMessageProcessor processor)
       throws SQLException, InterruptedException {
-    stream.read(processor);
+    stream.read(notingDroppedChanges(processor));
+  }
+
+  /** Debezium's decoder replaces each change of an excluded table with a placeholder. */
+  private ReplicationMessageProcessor notingDroppedChanges(ReplicationMessageProcessor processor) {
+    return message -> {
+      if (message instanceof ReplicationMessage.NoopMessage) {
+        onDroppedChange.run();
+      }
+      processor.process(message);
+    };
   }
 
   @Override

@@ -16,15 +16,17 @@ import java.lang.reflect.Proxy;
 import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.reader.FastPath;
 
 /**
  * A variant of Debezium's task that wakes up as soon as changes arrive, instead of sleeping for
  * fixed intervals.
  */
-public final class WakingTask extends PostgresConnectorTask {
+public final class WakingTask extends PostgresConnectorTask implements FastPath.Task {
 
   private final HandOver handOver;
   private final int idleMillis;
+  private volatile boolean hasDroppedChanges;
 
   /**
    * Creates the task.
@@ -70,12 +72,18 @@ public final class WakingTask extends PostgresConnectorTask {
               try {
                 Object result = method.invoke(connection, arguments);
                 return result instanceof ReplicationStream stream
-                    ? new WaitingStream(stream, handOver, idleMillis)
+                    ? new WaitingStream(
+                        stream, handOver, idleMillis, () -> hasDroppedChanges = true)
                     : result;
               } catch (InvocationTargetException failure) {
                 throw failure.getTargetException();
               }
             });
+  }
+
+  @Override
+  public boolean hasDroppedChanges() {
+    return hasDroppedChanges;
   }
 
   @Override
