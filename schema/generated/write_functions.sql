@@ -101,10 +101,10 @@ BEGIN
         ) AS given) AS listed;
         GET DIAGNOSTICS written = ROW_COUNT;
         IF written <> cardinality(ids) THEN
-          PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, written);
+          RAISE unique_violation; -- A trigger has skipped a row, perhaps because its ID is taken.
         END IF;
       EXCEPTION WHEN unique_violation THEN
-        NULL;
+        written := 0;
       END;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
@@ -308,10 +308,10 @@ BEGIN
         ) AS given) AS listed;
         GET DIAGNOSTICS written = ROW_COUNT;
         IF written <> cardinality(ids) THEN
-          PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, written);
+          RAISE unique_violation; -- A trigger has skipped a row, perhaps because its ID is taken.
         END IF;
       EXCEPTION WHEN unique_violation THEN
-        NULL;
+        written := 0;
       END;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.

@@ -92,10 +92,10 @@ AS $function$
         {{insert}} SELECT {{columns}}, {{transient}} FROM ({{events}}) AS listed;
         GET DIAGNOSTICS written = ROW_COUNT;
         IF written <> cardinality(ids) THEN
-          {{refuse_trigger}}, cardinality(ids)::bigint, written);
+          RAISE unique_violation; -- A trigger has skipped a row, perhaps because its ID is taken.
         END IF;
       EXCEPTION WHEN unique_violation THEN
-        NULL;
+        written := 0;
       END;
     END IF;
     -- The row form handles a taken ID, and reports a row that a trigger skips.
