@@ -133,7 +133,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       `changes-dropped-total` (the tag `op` \
       is `u`, `d`, `t` or `other`).
 
-      Give the keys in the group Headers the same values as on `OutboxHeaders`, because selected \
+      Give `headers.include`, `headers.exclude`, `created.at.header` and `cloudevents.source` the \
+      same values as on `OutboxHeaders`, because selected \
       headers count toward the size and excluded ones are not checked. `OutboxCdcSource` copies \
       `cloudevents.source` for you.
 
