@@ -19,12 +19,16 @@ final class Slots {
     this.postgres = postgres;
   }
 
+  /** Waits until a relay streams the slot. A slot is also active while it is being created. */
   void awaitActive(String slot) {
-    Wait.require("slot [%s] in use".formatted(slot), TIMEOUT, () -> count(slot, true) == 1);
+    Wait.require(
+        "slot [%s] in use".formatted(slot),
+        TIMEOUT,
+        () -> count(slot, "active_pid IN (SELECT pid FROM pg_stat_replication)") == 1);
   }
 
   void awaitIdle(String slot) {
-    Wait.require("slot [%s] idle".formatted(slot), TIMEOUT, () -> count(slot, true) == 0);
+    Wait.require("slot [%s] idle".formatted(slot), TIMEOUT, () -> count(slot, "active") == 0);
   }
 
   /** Drops the slot if it exists, once nobody uses it any more. */
@@ -40,13 +44,12 @@ final class Slots {
     }
   }
 
-  private int count(String slot, boolean active) {
+  private int count(String slot, String condition) {
     try (Connection connection = postgres.connect();
         PreparedStatement statement =
             connection.prepareStatement(
-                "SELECT count(*) FROM pg_replication_slots WHERE slot_name = ? AND active = ?")) {
+                "SELECT count(*) FROM pg_replication_slots WHERE slot_name = ? AND " + condition)) {
       statement.setString(1, slot);
-      statement.setBoolean(2, active);
       try (ResultSet rows = statement.executeQuery()) {
         rows.next();
         return rows.getInt(1);
