@@ -11,7 +11,8 @@ import java.util.TreeSet;
  * @param handlerTime how long the current call of the handler has run; zero if the handler is not
  *     running
  * @param waitingPartitions the partitions that are paused because the handler depends on a service
- *     that is down. Each name has the form {@code topic-0}
+ *     that is down, or because Kafka has deleted their unread records. Each name has the form
+ *     {@code topic-0}
  * @param missingTopics the topics that do not exist, or for which the consumer lacks Kafka's
  *     DESCRIBE permission
  */

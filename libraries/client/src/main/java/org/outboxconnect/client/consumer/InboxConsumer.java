@@ -43,6 +43,10 @@ import org.outboxconnect.contract.internal.Backoff;
  *       to earlier offsets, and applies those records again.
  *   <li>If a topic is recreated, the old offsets do not match the new records. A running consumer
  *       therefore reads the new topic from the beginning.
+ *   <li>If Kafka truncates a partition's log, as after an unclean leader election, the consumer
+ *       continues at the first offset that has a different record.
+ *   <li>If Kafka deletes records that the consumer has not read, their partition waits until an
+ *       operator resets the group's offset, whatever {@code auto.offset.reset} says.
  *   <li>If the process crashes while records are in flight, the consumer that takes over the
  *       partition processes those records one at a time. Another crash can then be attributed to
  *       one record.

@@ -39,8 +39,8 @@ class SettingsTest {
     assertThat(settings.attempts()).isEqualTo(5);
     assertThat(settings.keyPolicy()).isEqualTo(KeyPolicy.WAIT);
     assertThat(settings.transactionPer()).isEqualTo(TransactionPer.BATCH);
+    assertThat(settings.kafka().offsetReset()).isEqualTo("earliest");
     assertThat(settings.kafka().consumer())
-        .containsEntry("auto.offset.reset", "earliest")
         .containsEntry("isolation.level", "read_committed")
         .containsEntry("enable.auto.commit", false);
     assertThat(settings.kafka().reader()).containsEntry("allow.auto.create.topics", false);
@@ -61,8 +61,9 @@ class SettingsTest {
                 "max.request.size", 5,
                 "acks", "1"));
 
+    assertThat(kafka.offsetReset()).isEqualTo("latest");
     assertThat(kafka.consumer())
-        .containsEntry("auto.offset.reset", "latest")
+        .containsEntry("auto.offset.reset", "none")
         .containsEntry("interceptor.classes", "com.example.Spy");
     assertThat(kafka.producer())
         .containsEntry("security.protocol", "SASL_SSL")

@@ -43,7 +43,8 @@ import org.outboxconnect.client.consumer.RecordPosition;
  *   <li>{@code outbox.inbox.handler.running}, gauge: seconds that the current call of the handler
  *       has run; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait because a service that
- *       the handler needs is down; needs {@link #observe}
+ *       the handler needs is down, or because Kafka has deleted their unread records; needs {@link
+ *       #observe}
  *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that this instance lost without
  *       advance notice. The consumer group may have given them to other instances before this
  *       instance noticed the loss

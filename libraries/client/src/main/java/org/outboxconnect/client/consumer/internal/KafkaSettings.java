@@ -98,9 +98,6 @@ public final class KafkaSettings {
   /** Returns the settings of the consumer that joins the group. */
   public Map<String, Object> consumer() {
     Map<String, Object> consumer = new HashMap<>();
-    // Start at the earliest record by default, so that a group that is new, or whose offsets have
-    // expired, does not skip records.
-    consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     // A relay may write in Kafka transactions, and the records of an aborted transaction must not
     // be applied.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
@@ -109,12 +106,23 @@ public final class KafkaSettings {
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     consumer.putAll(given);
     consumer.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+    // With any other value, Kafka's client would silently pass unread records that Kafka has
+    // deleted. The inbox consumer applies offsetReset() itself.
+    consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
     return consumer;
+  }
+
+  /**
+   * The application's {@code auto.offset.reset}. The default is {@code earliest}, so that a group
+   * that is new, or whose offsets have expired, does not skip records.
+   */
+  public String offsetReset() {
+    return text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
   }
 
   /** Whether {@code auto.offset.reset} is {@code earliest}. */
   public boolean resetsToEarliest() {
-    return text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest").equalsIgnoreCase("earliest");
+    return offsetReset().equalsIgnoreCase("earliest");
   }
 
   /** Returns the settings for reading the dead-letter topic without a group. */

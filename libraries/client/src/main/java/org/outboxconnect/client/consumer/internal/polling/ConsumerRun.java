@@ -66,22 +66,13 @@ public final class ConsumerRun {
               .formatted(settings.name()));
     }
     warnAt = System.nanoTime() + FIRST_WARNING.toNanos();
-    try (Worker started = new Worker(settings);
-        Consumer<byte[], byte[]> consumer =
-            whenResolved(
-                () ->
-                    new KafkaConsumer<>(
-                        settings.kafka().consumer(),
-                        new ByteArrayDeserializer(),
-                        new ByteArrayDeserializer()));
-        TopicIdentities identities = whenResolved(() -> new TopicIdentities(settings))) {
-      worker = started;
-      state =
-          () ->
-              new ConsumerState(
-                  started.handlerTime(), started.waitingPartitions(), identities.missing());
-      Offsets offsets = new Offsets(settings.name(), consumer, identities);
-      poll(consumer, identities, new PollLoop(settings, consumer, offsets, started, closing));
+    try {
+      while (connectAndPoll() && !closing.isRequested() && !interrupted) {
+        LOG.log(
+            Level.INFO,
+            "Inbox consumer [{0}] joins its group again, because a topic was recreated",
+            settings.name());
+      }
     } catch (Stopped e) {
       LOG.log(Level.DEBUG, "Closed while waiting for the brokers");
     } catch (InboxConsumerException e) {
@@ -97,6 +88,25 @@ public final class ConsumerRun {
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  /** Runs a poll loop with new clients, and returns whether it has to be run again. */
+  private boolean connectAndPoll() {
+    try (Worker started = new Worker(settings);
+        Consumer<byte[], byte[]> consumer =
+            whenResolved(
+                () ->
+                    new KafkaConsumer<>(
+                        settings.kafka().consumer(),
+                        new ByteArrayDeserializer(),
+                        new ByteArrayDeserializer()));
+        TopicIdentities identities = whenResolved(() -> new TopicIdentities(settings))) {
+      worker = started;
+      PollLoop loop = new PollLoop(settings, consumer, identities, started, closing);
+      state = loop::state;
+      poll(consumer, identities, loop);
+      return loop.needsNewClient();
     }
   }
 
@@ -204,6 +214,9 @@ public final class ConsumerRun {
     closing.request();
     Thread polling = poller.get();
     Worker working = worker;
+    if (working != null) {
+      working.stopStarting();
+    }
     if (polling == null
         || polling == Thread.currentThread()
         || (working != null && working.isCurrentThread())) {

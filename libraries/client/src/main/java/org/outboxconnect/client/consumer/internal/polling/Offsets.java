@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -19,8 +20,8 @@ import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity
 import org.outboxconnect.client.consumer.internal.processing.Batch;
 
 /**
- * Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a
- * {@link Bookmark}, which is committed as the offset's metadata. Not thread-safe.
+ * Loads and commits the offsets of the assigned partitions, each of which has a {@link Cursor}. A
+ * {@link Bookmark} is committed as each offset's metadata. Not thread-safe.
  *
  * <p>A bookmark contains the topic's ID, so that the consumer can detect a recreated topic. If the
  * topic later has another ID in the same cluster, it has been recreated.
@@ -39,9 +40,14 @@ final class Offsets {
   private final String name;
   private final Consumer<byte[], byte[]> consumer;
   private final TopicIdentities identities;
-  private final Map<TopicPartition, Bookmark> bookmarks = new HashMap<>();
-  private final Map<TopicPartition, OffsetAndMetadata> uncommitted = new HashMap<>();
-  private final Set<TopicPartition> mirrored = new HashSet<>();
+  private final Map<TopicPartition, Cursor> cursors = new HashMap<>();
+
+  /** The topics in which Kafka's client has seen a leader epoch above 0. */
+  private final Set<SeenTopic> withLaterEpoch = new HashSet<>();
+
+  private boolean needsNewClient;
+
+  private record SeenTopic(String name, Bookmark bookmark) {}
 
   Offsets(String name, Consumer<byte[], byte[]> consumer, TopicIdentities identities) {
     this.name = name;
@@ -49,24 +55,27 @@ final class Offsets {
     this.identities = identities;
   }
 
-  /**
-   * Reads the bookmarks of newly assigned partitions, and returns whether there were any such
-   * partitions.
-   */
-  boolean load() {
-    Set<TopicPartition> assigned = new HashSet<>(consumer.assignment());
-    assigned.removeAll(bookmarks.keySet());
-    if (assigned.isEmpty()) {
+  /** Creates the cursors of newly assigned partitions, and returns whether there were any. */
+  boolean load(Set<TopicPartition> assigned) {
+    if (cursors.keySet().containsAll(assigned)) {
       return false;
     }
-    Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(assigned, LOAD_TIMEOUT);
-    for (TopicPartition partition : assigned) {
-      OffsetAndMetadata offset = committed.get(partition);
-      bookmarks.put(
-          partition, offset == null ? Bookmark.NONE : Bookmark.parse(offset.metadata(), name));
-    }
+    Set<TopicPartition> added = new HashSet<>(assigned);
+    added.removeAll(cursors.keySet());
+    Map<TopicPartition, OffsetAndMetadata> committed = committed(added);
+    added.forEach(partition -> cursors.put(partition, new Cursor(name, committed.get(partition))));
     identities.expire();
     return true;
+  }
+
+  /** Reads the group's offsets. A partition that has none is missing, or has the value null. */
+  Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
+    return consumer.committed(partitions, LOAD_TIMEOUT);
+  }
+
+  /** The partition's cursor; empty if the partition is not assigned, or not loaded yet. */
+  Optional<Cursor> cursor(TopicPartition partition) {
+    return Optional.ofNullable(cursors.get(partition));
   }
 
   /**
@@ -75,24 +84,26 @@ final class Offsets {
    */
   Set<TopicPartition> recreated() {
     Map<String, TopicIdentity> current = identities.poll();
+    if (current.isEmpty()) {
+      return Set.of();
+    }
     Set<TopicPartition> recreated = new HashSet<>();
-    bookmarks.replaceAll(
-        (partition, bookmark) -> {
-          TopicIdentity topic = current.get(partition.topic());
-          if (topic == null) {
-            return bookmark;
-          }
-          if (!bookmark.predates(topic)) {
-            if (bookmark.topic() != null && !bookmark.topic().equals(topic)) {
-              mirrored.add(partition);
-            }
-            return new Bookmark(topic, bookmark.checkpoint());
-          }
-          recreated.add(partition);
-          return new Bookmark(topic, 0);
-        });
+    cursors.forEach(this::noteEpoch);
+    for (Map.Entry<TopicPartition, Cursor> entry : cursors.entrySet()) {
+      TopicIdentity topic = current.get(entry.getKey().topic());
+      if (topic != null) {
+        if (entry.getValue().bookmark().predates(topic)) {
+          recreated.add(entry.getKey());
+          entry.setValue(new Cursor(name, null));
+        }
+        entry.getValue().identify(topic);
+      }
+    }
+    for (SeenTopic seen : withLaterEpoch) {
+      TopicIdentity topic = current.get(seen.name);
+      needsNewClient |= topic != null && seen.bookmark.predates(topic);
+    }
     if (!recreated.isEmpty()) {
-      uncommitted.keySet().removeAll(recreated);
       LOG.log(
           Level.WARNING,
           "Inbox consumer [{0}] reads {1} from the beginning, because the topic was deleted and"
@@ -100,7 +111,32 @@ final class Offsets {
           name,
           recreated);
     }
+    if (needsNewClient) {
+      // Replace the old topic's offsets, from which the new client would learn the epoch again.
+      identities.logStarts(recreated).forEach(this::startAt);
+    }
     return recreated;
+  }
+
+  private void noteEpoch(TopicPartition partition, Cursor cursor) {
+    if (cursor.epoch().orElse(0) > 0) {
+      withLaterEpoch.add(
+          new SeenTopic(partition.topic(), new Bookmark(cursor.bookmark().topic(), 0)));
+    }
+  }
+
+  private void startAt(TopicPartition partition, long offset) {
+    cursor(partition).ifPresent(cursor -> cursor.startAt(offset));
+  }
+
+  /**
+   * Whether Kafka's client has to be replaced, because it may remember a leader epoch of a deleted
+   * topic. The client keeps the highest epoch of every offset that it has committed, loaded or
+   * sought, and ignores a leader with a lower epoch. A recreated topic begins again with epoch 0,
+   * so the client might never read it.
+   */
+  boolean needsNewClient() {
+    return needsNewClient;
   }
 
   /**
@@ -108,12 +144,20 @@ final class Offsets {
    * been mirrored.
    */
   Set<TopicPartition> mirrored() {
+    Set<TopicPartition> mirrored = new HashSet<>();
+    cursors.forEach(
+        (partition, cursor) -> {
+          if (cursor.isMirrored()) {
+            mirrored.add(partition);
+          }
+        });
     return mirrored;
   }
 
   Map<TopicPartition, Long> checkpoints() {
     Map<TopicPartition, Long> checkpoints = new HashMap<>();
-    bookmarks.forEach((partition, bookmark) -> checkpoints.put(partition, bookmark.checkpoint()));
+    cursors.forEach(
+        (partition, cursor) -> checkpoints.put(partition, cursor.bookmark().checkpoint()));
     return checkpoints;
   }
 
@@ -122,39 +166,26 @@ final class Offsets {
    * them.
    */
   void advance(Batch batch) {
-    batch
-        .commits()
-        .forEach(
-            (partition, commit) -> {
-              setCheckpoint(partition, commit.checkpoint());
-              String metadata = bookmarks.getOrDefault(partition, Bookmark.NONE).toMetadata(name);
-              uncommitted.put(partition, new OffsetAndMetadata(commit.offset(), metadata));
-            });
-  }
-
-  void rewind(TopicPartition partition, long checkpoint) {
-    uncommitted.remove(partition);
-    setCheckpoint(partition, checkpoint);
-  }
-
-  private void setCheckpoint(TopicPartition partition, long checkpoint) {
-    bookmarks.computeIfPresent(partition, (same, old) -> new Bookmark(old.topic(), checkpoint));
+    batch.taken().forEach((each, end) -> cursor(each).ifPresent(cursor -> cursor.takenTo(end)));
+    batch.commits().forEach((each, to) -> cursor(each).ifPresent(cursor -> cursor.advance(to)));
   }
 
   /**
-   * Commits the pending offsets, and returns false if the partitions were reassigned. After a
-   * retriable failure, the next call tries again.
+   * Commits the offsets that have changed, and returns false if the partitions were reassigned.
+   * After a retriable failure, the next call tries again.
    */
   boolean commit() {
-    if (uncommitted.isEmpty()) {
+    Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
+    cursors.forEach((each, cursor) -> cursor.uncommitted().ifPresent(to -> changed.put(each, to)));
+    if (changed.isEmpty()) {
       return true;
     }
     try {
-      consumer.commitSync(uncommitted, COMMIT_TIMEOUT);
-      uncommitted.clear();
+      consumer.commitSync(changed, COMMIT_TIMEOUT);
+      changed.forEach((each, to) -> cursor(each).ifPresent(cursor -> cursor.committed(to)));
     } catch (CommitFailedException e) {
       LOG.log(Level.WARNING, "The partitions were reassigned before their offsets were committed");
-      uncommitted.clear();
+      cursors.values().forEach(Cursor::abandonCommit);
       return false;
     } catch (RetriableException | RebalanceInProgressException e) {
       LOG.log(Level.INFO, "Cannot commit offsets, retrying: {0}", Failures.describe(e));
@@ -162,19 +193,12 @@ final class Offsets {
     return true;
   }
 
-  /**
-   * Discards the bookmarks of newly assigned partitions, so that they are read again. With {@code
-   * group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after
-   * revoking it. {@link #load} may have read the partition's bookmark during that time, and that
-   * bookmark can be stale when the partition is assigned again.
-   */
-  void assigned(Collection<TopicPartition> partitions) {
-    bookmarks.keySet().removeAll(partitions);
-  }
-
   void revoked(Collection<TopicPartition> partitions) {
-    bookmarks.keySet().removeAll(partitions);
-    uncommitted.keySet().removeAll(partitions);
-    mirrored.removeAll(partitions);
+    for (TopicPartition partition : partitions) {
+      Cursor cursor = cursors.remove(partition);
+      if (cursor != null) {
+        noteEpoch(partition, cursor);
+      }
+    }
   }
 }

@@ -14,7 +14,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Failures;
@@ -25,7 +29,8 @@ import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity
 /**
  * Periodically asks the brokers for the IDs of the consumer's topics, so that the consumer can
  * detect a topic that was deleted and recreated. This class uses an admin client, because Kafka's
- * consumer API does not expose topic IDs. Not thread-safe.
+ * consumer API does not expose topic IDs. It also lends that client to two other requests, {@link
+ * #awaitBrokers} and {@link #logStarts}. Not thread-safe.
  */
 final class TopicIdentities implements AutoCloseable {
 
@@ -40,6 +45,8 @@ final class TopicIdentities implements AutoCloseable {
    * the usual {@link #MAX_WAIT}.
    */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
+
+  private static final int LOG_START_TIMEOUT_MS = 2_000;
 
   private final Admin admin;
   private final List<String> topics;
@@ -68,6 +75,28 @@ final class TopicIdentities implements AutoCloseable {
         throw new InterruptException(e);
       }
     }
+  }
+
+  /** Returns the first offset of each partition whose leader answers in time. */
+  Map<TopicPartition, Long> logStarts(Set<TopicPartition> partitions) {
+    if (partitions.isEmpty()) {
+      return Map.of();
+    }
+    Map<TopicPartition, OffsetSpec> request = new HashMap<>();
+    partitions.forEach(partition -> request.put(partition, OffsetSpec.earliest()));
+    ListOffsetsResult answer =
+        admin.listOffsets(request, new ListOffsetsOptions().timeoutMs(LOG_START_TIMEOUT_MS));
+    Map<TopicPartition, Long> starts = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      try {
+        starts.put(partition, answer.partitionResult(partition).get().offset());
+      } catch (ExecutionException e) {
+        LOG.log(Level.WARNING, "Cannot read where {0} starts: {1}", partition, Failures.locate(e));
+      } catch (InterruptedException e) {
+        throw new InterruptException(e);
+      }
+    }
+    return starts;
   }
 
   /**

@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +44,7 @@ public final class Batch {
   private final Map<TopicPartition, Long> checkpoints;
   private final Map<TopicPartition, Long> mirroredCheckpoints = new HashMap<>();
   private final Map<TopicPartition, OptionalLong> rewinds = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, Long> truncations = new ConcurrentHashMap<>();
   private final Set<TopicPartition> revoked = ConcurrentHashMap.newKeySet();
   private final Map<TopicPartition, Commit> commits = new ConcurrentHashMap<>();
 
@@ -67,40 +67,39 @@ public final class Batch {
   public record Commit(long offset, long checkpoint) {}
 
   /**
-   * Creates a batch without records, in which the worker reports the final progress of partitions
-   * that the consumer gives up.
+   * Creates a batch without records, in which the worker reports the result of other work, such as
+   * the final progress of partitions that the consumer gives up.
    */
   static Batch empty() {
-    return new Batch(ConsumerRecords.empty(), Map.of(), Map.of(), Set.of());
+    return new Batch(Map.of(), Map.of(), Map.of(), Set.of());
   }
 
   /**
    * Creates the batch of one poll.
    *
-   * @param positions the consumer's position in each partition after the poll. A position can be
-   *     more than one past the last record, because it skips Kafka's transaction markers
+   * @param polled the records of each partition that has any
+   * @param positions the consumer's position in each partition after the poll, if it is known. A
+   *     position can be more than one past the last record, because it skips transaction markers
    * @param checkpoints the checkpoint of every assigned partition
    * @param mirrored the partitions that have been mirrored from another Kafka cluster, and whose
    *     checkpoint was committed in that other cluster
    */
   public Batch(
-      ConsumerRecords<byte[], byte[]> polled,
+      Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> polled,
       Map<TopicPartition, Long> positions,
       Map<TopicPartition, Long> checkpoints,
       Set<TopicPartition> mirrored) {
     mirrored.forEach(each -> mirroredCheckpoints.put(each, checkpoints.getOrDefault(each, 0L)));
     this.positions = Map.copyOf(positions);
     this.checkpoints = new HashMap<>(checkpoints);
-    for (TopicPartition partition : polled.partitions()) {
-      List<ConsumerRecord<byte[], byte[]>> own = polled.records(partition);
-      if (!own.isEmpty()) {
-        long first = own.get(0).offset();
-        records.addAll(own);
-        unread.put(partition, first);
-        ranges.put(partition, new Range(first, own.get(own.size() - 1).offset() + 1));
-        this.checkpoints.put(partition, Math.min(first, checkpoints.getOrDefault(partition, 0L)));
-      }
-    }
+    polled.forEach(
+        (partition, own) -> {
+          long first = own.get(0).offset();
+          records.addAll(own);
+          unread.put(partition, first);
+          ranges.put(partition, new Range(first, own.get(own.size() - 1).offset() + 1));
+          this.checkpoints.put(partition, Math.min(first, checkpoints.getOrDefault(partition, 0L)));
+        });
   }
 
   List<ConsumerRecord<byte[], byte[]>> records() {
@@ -153,6 +152,16 @@ public final class Batch {
   /** The requested rewinds of partitions that are still assigned. */
   public Map<TopicPartition, OptionalLong> rewinds() {
     return ofAssigned(rewinds);
+  }
+
+  /** Reports that a truncated partition may be read again from this offset. */
+  void truncated(TopicPartition partition, long end) {
+    truncations.put(partition, end);
+  }
+
+  /** The reported ends of truncated partitions that are still assigned. */
+  public Map<TopicPartition, Long> truncations() {
+    return ofAssigned(truncations);
   }
 
   /**
@@ -257,6 +266,22 @@ public final class Batch {
    */
   public Map<TopicPartition, Commit> commits() {
     return ofAssigned(commits);
+  }
+
+  /**
+   * The end of the records that the worker has taken from this batch, in each assigned partition
+   * from which it has taken any. The worker may not have finished them yet.
+   */
+  public Map<TopicPartition, Long> taken() {
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    ranges.forEach(
+        (partition, range) -> {
+          long end = unread.getOrDefault(partition, range.end());
+          if (end > range.first()) {
+            ends.put(partition, end);
+          }
+        });
+    return ofAssigned(ends);
   }
 
   /** The offsets to which the consumer has to seek, in the partitions that are still assigned. */

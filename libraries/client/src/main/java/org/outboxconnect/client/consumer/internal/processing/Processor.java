@@ -45,6 +45,9 @@ interface Processor {
     return Optional.empty();
   }
 
+  /** Starts no more records, because the consumer is closing. Any thread may call this. */
+  default void stopStarting() {}
+
   /** Starts the retries that have become due. */
   default void resume() {}
 

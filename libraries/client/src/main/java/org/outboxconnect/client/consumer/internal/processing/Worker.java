@@ -2,6 +2,7 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -14,6 +15,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
+import org.outboxconnect.client.consumer.internal.tables.ReusedOffsets;
 
 /**
  * Processes an inbox consumer's batches on a separate thread, one batch at a time. A {@link Batch}
@@ -68,6 +70,23 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
+   * Starts a batch without records that prepares the database for partitions whose log Kafka has
+   * truncated at these offsets. The batch reports each prepared partition in {@link
+   * Batch#truncations}. The previous batch must have ended.
+   */
+  public Batch truncate(Map<TopicPartition, Long> ends) {
+    stop.reset();
+    Batch batch = Batch.empty();
+    executor.execute(() -> run(batch, () -> ends.forEach((each, end) -> vacate(batch, each, end))));
+    return batch;
+  }
+
+  private void vacate(Batch batch, TopicPartition partition, long end) {
+    database.execute(tables -> ReusedOffsets.vacate(tables.parked(), partition, end));
+    batch.truncated(partition, end);
+  }
+
+  /**
    * Prepares to give up these partitions. From this call on, the worker does not start to process
    * any more of their records.
    *
@@ -112,6 +131,11 @@ public final class Worker implements AutoCloseable {
     } finally {
       batch.end(reason);
     }
+  }
+
+  /** Starts no more records, because the consumer is closing. Any thread may call this. */
+  public void stopStarting() {
+    processor.stopStarting();
   }
 
   /** Asks the current batch to end once its open transaction has ended. */

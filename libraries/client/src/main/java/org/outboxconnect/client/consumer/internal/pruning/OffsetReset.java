@@ -31,7 +31,10 @@ public record OffsetReset(boolean everything, Duration reach) {
   private static OffsetReset byDuration(String text, String lower) {
     try {
       if (lower.startsWith(BY_DURATION)) {
-        return new OffsetReset(false, Duration.parse(lower.substring(BY_DURATION.length())));
+        Duration reach = Duration.parse(lower.substring(BY_DURATION.length()));
+        if (!reach.isNegative()) {
+          return new OffsetReset(false, reach);
+        }
       }
     } catch (DateTimeParseException noDuration) {
       // The exception below reports the invalid value.

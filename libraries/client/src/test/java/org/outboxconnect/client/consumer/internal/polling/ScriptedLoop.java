@@ -1,12 +1,18 @@
 package org.outboxconnect.client.consumer.internal.polling;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
@@ -18,9 +24,13 @@ public final class ScriptedLoop implements AutoCloseable {
   private final Queue<java.util.function.Consumer<KafkaConsumer<?, ?>>> script =
       new ConcurrentLinkedQueue<>();
   private final AtomicInteger pollsWithRecords = new AtomicInteger();
+  private final AtomicInteger positionTimeouts = new AtomicInteger();
+  private final AtomicInteger seeks = new AtomicInteger();
+  private final List<String> commits = new CopyOnWriteArrayList<>();
   private final Stop closing = new Stop();
   private final CompletableFuture<Void> ended;
   private volatile PollLoop loop;
+  private volatile boolean positionsTimeOut;
 
   public ScriptedLoop(Settings settings) {
     ended = CompletableFuture.runAsync(() -> run(settings), task -> new Thread(task).start());
@@ -41,9 +51,40 @@ public final class ScriptedLoop implements AutoCloseable {
                 pollsWithRecords.addAndGet(records.isEmpty() ? 0 : 1);
                 return records;
               }
+
+              @Override
+              public long position(TopicPartition partition) {
+                return position(partition, Duration.ofMinutes(1));
+              }
+
+              @Override
+              public long position(TopicPartition partition, Duration timeout) {
+                if (positionsTimeOut) {
+                  positionTimeouts.incrementAndGet();
+                  throw new TimeoutException();
+                }
+                return super.position(partition, timeout);
+              }
+
+              @Override
+              public void seek(TopicPartition partition, long offset) {
+                seek(partition, new OffsetAndMetadata(offset));
+              }
+
+              @Override
+              public void seek(TopicPartition partition, OffsetAndMetadata offset) {
+                seeks.incrementAndGet();
+                super.seek(partition, offset);
+              }
+
+              @Override
+              public void commitSync(
+                  Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+                super.commitSync(offsets, timeout);
+                offsets.forEach((partition, offset) -> commits.add(partition + " " + offset));
+              }
             }) {
-      Offsets offsets = new Offsets(settings.name(), consumer, identities);
-      loop = new PollLoop(settings, consumer, offsets, worker, closing);
+      loop = new PollLoop(settings, consumer, identities, worker, closing);
       loop.run();
       loop.shutDown();
     }
@@ -60,6 +101,25 @@ public final class ScriptedLoop implements AutoCloseable {
           consumer.resume(consumer.assignment());
           pollsWithRecords.set(0);
         });
+  }
+
+  /** Makes every request for a position time out, as while a partition has no leader. */
+  public void letPositionsTimeOut() {
+    positionsTimeOut = true;
+  }
+
+  public int positionTimeouts() {
+    return positionTimeouts.get();
+  }
+
+  /** How often the loop has sought an offset, which discards the partition's fetched records. */
+  public int seeks() {
+    return seeks.get();
+  }
+
+  /** Each committed offset, with its partition and metadata. */
+  public List<String> commits() {
+    return commits;
   }
 
   /** Starts a real rebalance. */

@@ -233,7 +233,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
       }
       if (!state.waitingPartitions().isEmpty()) {
         reasons.add(
-            "The partitions %s wait for a dependency.".formatted(state.waitingPartitions()));
+            "The partitions %s wait for a dependency, or because Kafka has deleted unread records. The log says which."
+                .formatted(state.waitingPartitions()));
       }
       if (!state.missingTopics().isEmpty()) {
         reasons.add(
