@@ -348,8 +348,8 @@ public final class InboxConsumer implements AutoCloseable {
      *
      * <p>The handler, the filter and the context must be thread-safe, and the connection pool
      * should have {@code keys + 1} connections. The consumer buffers up to 20,000 unprocessed
-     * records or 32 MiB. Each assigned partition gets an equal share of that buffer, and is paused
-     * while its share is full.
+     * records or 32 MiB. The assigned partitions share that buffer, and are paused while it is
+     * full.
      *
      * @param keys from 1 to 1,024
      */

@@ -3,7 +3,9 @@ package org.outboxconnect.it.inbox;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.outboxconnect.client.consumer.DeadLetterReason;
@@ -24,8 +26,11 @@ final class Member implements InboxListener {
   private final Reading reading;
   private volatile boolean leaving;
   private boolean wasAssigned;
-  private Event last;
-  private Event committing;
+
+  // With parallel keys, several threads call the handler. The listener hears of a commit on the
+  // thread that made the call, but a failure can be counted on another, so it goes by position.
+  private final ThreadLocal<Event> committing = new ThreadLocal<>();
+  private final Map<RecordPosition, Event> called = new ConcurrentHashMap<>();
 
   /**
    * @param whenAssigned runs when it is given partitions
@@ -55,11 +60,11 @@ final class Member implements InboxListener {
       builder.batchHandler(
           (connection, messages) -> {
             for (InboxMessage message : messages) {
-              handle(connection, message.id());
+              handle(connection, message);
             }
           });
     } else {
-      builder.handler((connection, message) -> handle(connection, message.id()));
+      builder.handler(this::handle);
     }
     InboxConsumer consumer = builder.listener(this).build();
     return new Reading() {
@@ -75,11 +80,16 @@ final class Member implements InboxListener {
     };
   }
 
-  private void handle(Connection connection, UUID id) throws SQLException {
-    last = handling.event(id);
-    handling.handle(connection, last);
-    if (last.gate() == Gate.COMMITTED) {
-      committing = last;
+  private void handle(Connection connection, InboxMessage message) throws SQLException {
+    handle(connection, message.position(), message.id());
+  }
+
+  private void handle(Connection connection, RecordPosition position, UUID id) throws SQLException {
+    Event event = handling.event(id);
+    called.put(position, event);
+    handling.handle(connection, event);
+    if (event.gate() == Gate.COMMITTED) {
+      committing.set(event);
     }
   }
 
@@ -104,18 +114,18 @@ final class Member implements InboxListener {
     if (duplicates > 0) {
       journal.note(subject.name(), Entry.REPEAT, null);
     }
-    handling.stopAt(Gate.COMMITTED, committing);
+    handling.stopAt(Gate.COMMITTED, committing.get());
   }
 
   @Override
   public void attemptFailed(RecordPosition position, int attempt, Throwable failure) {
-    handling.stopAt(Gate.ATTEMPT_FAILED, last);
+    handling.stopAt(Gate.ATTEMPT_FAILED, called.get(position));
   }
 
   @Override
   public void deadLettered(RecordPosition position, DeadLetterReason reason, int attempts) {
     if (reason == DeadLetterReason.FAILED) {
-      handling.stopAt(Gate.SET_ASIDE, last);
+      handling.stopAt(Gate.SET_ASIDE, called.get(position));
     }
   }
 

@@ -53,7 +53,7 @@ final class NaiveConsumer implements Member.Reading, ConsumerRebalanceListener {
 
   /** What applies a message. */
   interface Handler {
-    void handle(Connection connection, UUID id) throws SQLException;
+    void handle(Connection connection, RecordPosition position, UUID id) throws SQLException;
   }
 
   @Override
@@ -93,7 +93,7 @@ final class NaiveConsumer implements Member.Reading, ConsumerRebalanceListener {
         new RecordPosition(record.topic(), record.partition(), record.offset());
     for (int attempt = 1; attempt <= Plan.ATTEMPTS; attempt++) {
       try (Connection connection = dataSource.getConnection()) {
-        applyOnce(connection, Topics.id(record));
+        applyOnce(connection, position, Topics.id(record));
         listener.applied(1, 0, Duration.ZERO);
         return;
       } catch (SQLException | RuntimeException failure) {
@@ -103,10 +103,11 @@ final class NaiveConsumer implements Member.Reading, ConsumerRebalanceListener {
     listener.deadLettered(position, DeadLetterReason.FAILED, Plan.ATTEMPTS);
   }
 
-  private void applyOnce(Connection connection, UUID id) throws SQLException {
+  private void applyOnce(Connection connection, RecordPosition position, UUID id)
+      throws SQLException {
     connection.setAutoCommit(false);
     try {
-      handler.handle(connection, id);
+      handler.handle(connection, position, id);
       connection.commit();
     } finally {
       connection.rollback(); // ends what has failed

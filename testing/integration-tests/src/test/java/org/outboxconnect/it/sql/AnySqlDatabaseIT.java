@@ -470,6 +470,34 @@ abstract class AnySqlDatabaseIT {
 
   @Test
   @Tag("extended")
+  void should_find_the_record_that_ends_a_consumer_with_parallel_keys() throws Exception {
+    createTopics();
+    send("a1", "b1");
+    InboxConsumer.Builder dying =
+        consumer()
+            .parallelKeys(2)
+            .attempts(1)
+            .handler(
+                (connection, message) -> {
+                  if (message.value().contains("b1")) {
+                    throw new InternalError();
+                  }
+                  TestDatabase.effect(connection, "a1");
+                });
+    for (int crash = 0; crash < 3; crash++) {
+      assertThatThrownBy(dying.build()::run).hasRootCauseInstanceOf(InternalError.class);
+    }
+
+    try (AutoCloseable consumer = start(dying)) {
+      awaitSettled(1, 1);
+    }
+
+    assertThat(database.texts("SELECT reason FROM inbox_parked")).containsExactly("process_ended");
+    assertThat(database.texts("SELECT topic FROM inbox_attempt")).isEmpty();
+  }
+
+  @Test
+  @Tag("extended")
   void should_also_retry_the_records_of_a_key_that_arrive_after_the_request() throws Exception {
     createTopics();
     poison.addAll(List.of("a1", "b1"));

@@ -5,9 +5,6 @@ package org.outboxconnect.client.consumer.internal;
  * committed earlier. Such a loss means that the database was restored or has failed over. The
  * consumer then has to read the affected records again. It determines the offsets at which to
  * resume when it begins its next batch of records.
- *
- * <p>A consumer that processes keys in parallel also throws this exception to read records again
- * after a broker has truncated its log.
  */
 public final class Restored extends Stopped {
   private static final long serialVersionUID = 1L;

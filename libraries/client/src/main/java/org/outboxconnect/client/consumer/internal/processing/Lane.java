@@ -11,8 +11,8 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
+import org.outboxconnect.client.consumer.internal.processing.Task.Outcome;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
@@ -53,11 +53,7 @@ final class Lane {
   private final InboxRows rows;
   private boolean hasCalledHandler;
 
-  /**
-   * Creates a lane. All lanes can share {@code topic}, the writer of the dead-letter topic. A lane
-   * uses that writer only for a record that runs in its turn, and only one record at a time runs in
-   * its turn.
-   */
+  /** Creates a lane. All lanes share {@code topic}, the writer of the dead-letter topic. */
   Lane(Shared shared, DeadLetterTopic topic) {
     this.shared = shared;
     this.topic = topic;
@@ -73,8 +69,12 @@ final class Lane {
    * @throws Restored if the inbox has lost the row of a predecessor, or {@code inbox_progress} is
    *     below the checkpoint
    */
-  KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
+  Outcome runAhead(Task<Pending> task, CallNotes notes) throws HandlerFailure {
     stop.check();
+    return notes.around(database, () -> checkAndApply(task));
+  }
+
+  private Outcome checkAndApply(Task<Pending> task) throws HandlerFailure {
     if (shared.settings().context() != null) {
       // Check the checkpoint in a separate transaction, because the record's own transaction may
       // wrongly skip that check.
@@ -101,8 +101,7 @@ final class Lane {
     }
   }
 
-  private KeyScheduler.Outcome apply(Task<Pending> task, List<Pending> predecessors)
-      throws HandlerFailure {
+  private Outcome apply(Task<Pending> task, List<Pending> predecessors) throws HandlerFailure {
     hasCalledHandler = false;
     RecordTransactions.Applied applied =
         transactions.applyAhead(
@@ -112,12 +111,17 @@ final class Lane {
               if (hasCalledHandler) {
                 requireCheckpoint(tables, task);
               }
+              if (task.mode() == Task.Mode.ALONE) {
+                // Delete the attempt together with the effect, so that no crash can make an applied
+                // record a dead letter.
+                tables.attempts().delete(List.of(task.record().record));
+              }
             });
     task.record().isOfTenant = !applied.isInOwnDatabase();
     if (applied.accepted().isEmpty()) {
-      return KeyScheduler.Outcome.FILTERED;
+      return Outcome.FILTERED;
     }
-    return applied.calls() > 0 ? KeyScheduler.Outcome.APPLIED : KeyScheduler.Outcome.DUPLICATE;
+    return applied.calls() > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }
 
   private static void requireCheckpoint(Tables tables, Task<Pending> task) throws SQLException {
@@ -156,6 +160,8 @@ final class Lane {
     @Override
     public void check(Connection connection, int newRecords) throws SQLException {
       rows.require(connection, predecessors);
+      // A stop may have been requested while this transaction waited for a connection or a lock.
+      stop.check();
       hasCalledHandler = true;
     }
   }
@@ -180,17 +186,25 @@ final class Lane {
     topic.send(parked.redelivered(), stop);
     HandlerFailure earlier = pending.failure;
     pending.failure = null;
-    boolean countsFirst =
-        earlier != null || pending.isRetry || task.mode() == KeyScheduler.Mode.TURN_ALONE;
+    if (earlier != null
+        && pending.hasStoredAttempts
+        && !processor.mustWait(pending.readable(), earlier)) {
+      // Count the call that has failed. Storing a failure counts it only if it is the first.
+      database.execute(tables -> tables.attempts().start(record, 0));
+    }
     processor.process(
         record,
         earlier,
-        countsFirst ? Counting.BEFORE_ATTEMPT : Counting.ON_FAILURE,
+        earlier != null || pending.hasStoredAttempts
+            ? Counting.BEFORE_ATTEMPT
+            : Counting.ON_FAILURE,
         parked,
-        tables ->
-            tables
-                .progress()
-                .finish(Map.of(task.partition(), range.end()), any -> task.checkpoint()));
+        tables -> {
+          if (task.isNoted()) {
+            tables.attempts().calls().delete(List.of(record));
+          }
+          tables.progress().finish(Map.of(task.partition(), range.end()), any -> task.checkpoint());
+        });
     return parked.contains(record);
   }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,7 +24,7 @@ import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
+import org.outboxconnect.client.consumer.internal.processing.Task.Outcome;
 
 /**
  * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to that
@@ -30,27 +32,24 @@ import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
  * each of its tasks processes one record. Each running task uses one {@link Lane}, which holds the
  * objects that its thread needs.
  *
- * <p>A record runs in one of two ways:
+ * <p>Only a <em>turn</em> stores a record's failed attempts in the database, and only a turn can
+ * create a dead letter. If a record fails while it runs <em>ahead</em>, it may be retried ahead.
+ * Unless such a retry succeeds, the record later runs in its turn. {@link KeyScheduler} defines
+ * both terms.
  *
- * <ul>
- *   <li><em>Ahead</em>, which means that it waits only for the earlier records of its own key.
- *       Earlier records of other keys in its partition may be unfinished.
- *   <li>In its <em>turn</em>, which comes only when all earlier records of its partition have
- *       finished.
- * </ul>
- *
- * <p>Only a turn stores a record's failed attempts in the database, and only a turn can create a
- * dead letter. If a record fails while it runs ahead, it may be retried ahead. Unless such a retry
- * succeeds, the record later runs in its turn.
- *
- * <p>This class also runs redrives, which process dead letters again. Only one turn or redrive runs
- * at a time.
+ * <p>This class also runs redrives, which process dead letters again.
  *
  * <p>Thread-safe: this object's lock guards the scheduler, and is never held during I/O.
  */
 final class Lanes {
 
+  private static final Logger LOG = System.getLogger(Lanes.class.getName());
+
+  /** How long the records of other keys wait for a running call. */
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
+
   private final Shared shared;
+  private final OpenPartitions<Pending> open;
   private final KeyScheduler<Pending> scheduler;
   private final ExecutorService threads;
   private final List<Lane> all = new ArrayList<>();
@@ -58,6 +57,9 @@ final class Lanes {
 
   /** The partitions that each busy lane works for. */
   private final Map<Lane, Set<TopicPartition>> busy = new HashMap<>();
+
+  /** The notes of the suspect that was the last to start alone, or null. */
+  private @Nullable CallNotes notesOfSuspect;
 
   private final long origin = System.nanoTime();
   private final Lane redriveLane;
@@ -68,13 +70,15 @@ final class Lanes {
   private Set<TopicPartition> toRedrive = Set.of();
 
   private boolean isRestored;
+  private boolean isStopping;
   private boolean isClosed;
   private @Nullable Throwable fatal;
 
-  Lanes(Shared shared, DeadLetterTopic topic, KeyScheduler.Limit limit) {
+  Lanes(Shared shared, DeadLetterTopic topic, ReadAhead.Limit limit) {
     this.shared = shared;
     int count = shared.settings().parallelKeys();
-    scheduler = new KeyScheduler<>(count, limit);
+    open = new OpenPartitions<>(count, limit);
+    scheduler = new KeyScheduler<>(open, count, PATIENCE.toNanos());
     for (int i = 0; i < count; i++) {
       idle.add(new Lane(shared, topic));
     }
@@ -94,18 +98,23 @@ final class Lanes {
     return all;
   }
 
-  /** Reads a value from the scheduler, under this object's lock. */
-  synchronized <T> T ask(Function<KeyScheduler<Pending>, T> question) {
-    return question.apply(scheduler);
+  /** Reads a value from the open partitions, under this object's lock. */
+  synchronized <T> T ask(Function<OpenPartitions<Pending>, T> question) {
+    return question.apply(open);
   }
 
-  /**
-   * Changes the scheduler's state under this object's lock, and then starts every task that may
-   * run.
-   */
-  synchronized void change(java.util.function.Consumer<KeyScheduler<Pending>> change) {
-    change.accept(scheduler);
+  /** Changes the open partitions under this object's lock, and starts every task that may run. */
+  synchronized void change(java.util.function.Consumer<OpenPartitions<Pending>> change) {
+    change.accept(open);
     dispatch();
+  }
+
+  synchronized boolean wantsRecords(TopicPartition partition) {
+    return open.wantsRecords(partition, scheduler.hasFreeThread());
+  }
+
+  synchronized boolean isRunning() {
+    return scheduler.isRunning();
   }
 
   /**
@@ -126,6 +135,40 @@ final class Lanes {
     notifyAll();
   }
 
+  /** Starts no further task, and asks the running ones to end after their open transactions. */
+  synchronized void stopStarting() {
+    isStopping = true;
+    stop(busyPartitions());
+  }
+
+  synchronized Optional<Task<Pending>> overdueSuspect() {
+    return scheduler.overdueSuspect(now());
+  }
+
+  /**
+   * Lets the other records continue if they have waited long enough for a suspect that runs alone.
+   *
+   * @param database the database of the calling thread
+   */
+  void stopWaitingForOverdueSuspect(ConsumerDatabase database) {
+    Optional<Task<Pending>> overdue = overdueSuspect();
+    if (overdue.isPresent()) {
+      takeBackAttempt(Set.of(overdue.get().partition()), database);
+      change(any -> scheduler.stopWaitingFor(overdue.get()));
+    }
+  }
+
+  /** Makes sure that a running suspect of these partitions has no attempt counted in advance. */
+  void takeBackAttempt(Collection<TopicPartition> partitions, ConsumerDatabase database) {
+    CallNotes notes;
+    synchronized (this) {
+      notes = notesOfSuspect;
+    }
+    if (notes != null && partitions.contains(notes.partition())) {
+      notes.takeBackAttempt(database);
+    }
+  }
+
   /**
    * Waits until no task of these partitions is running. The wait also ends when the partitions are
    * revoked, or when the deadline has passed.
@@ -133,7 +176,7 @@ final class Lanes {
   synchronized void awaitIdle(Collection<TopicPartition> partitions, long deadline) {
     try {
       while (!isClosed
-          && scheduler.isDraining(partitions)
+          && open.isDraining(partitions)
           && !lanesOf(partitions).isEmpty()
           && deadline - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
@@ -174,29 +217,41 @@ final class Lanes {
 
   synchronized void close() {
     isClosed = true;
-    stop(busyPartitions());
+    stopStarting();
     threads.shutdown();
   }
 
+  /** Starts the tasks that the passing of time has allowed to run. */
+  void resume() {
+    Duration redriveCall = redriveLane.database.clock().elapsed();
+    change(any -> scheduler.redriveCalls(now() - redriveCall.toNanos()));
+  }
+
   /** Starts every task that may run now. */
-  synchronized void dispatch() {
-    if (isRestored || isClosed || fatal != null) {
+  private synchronized void dispatch() {
+    if (isRestored || isStopping || fatal != null) {
       return;
     }
-    if (!toRedrive.isEmpty() && scheduler.startRedrive()) {
+    if (!toRedrive.isEmpty() && scheduler.startRedrive(now())) {
       Set<TopicPartition> partitions = toRedrive;
       toRedrive = Set.of();
       start(redriveLane, partitions, () -> redrive(partitions), scheduler::endRedrive);
     }
     for (var next = scheduler.next(now()); next.isPresent(); next = scheduler.next(now())) {
-      Task<Pending> task = next.get();
-      Lane lane = idle.pop();
-      start(
-          lane,
-          Set.of(task.partition()),
-          () -> task.mode().isAhead() ? runAhead(lane, task) : runTurn(lane, task),
-          () -> scheduler.abandoned(task));
+      start(idle.pop(), next.get());
     }
+  }
+
+  private void start(Lane lane, Task<Pending> task) {
+    CallNotes notes = new CallNotes(task);
+    if (task.mode() == Task.Mode.ALONE) {
+      notesOfSuspect = notes;
+    }
+    start(
+        lane,
+        Set.of(task.partition()),
+        () -> task.mode().isAhead() ? runAhead(lane, task, notes) : runTurn(lane, task),
+        () -> scheduler.abandoned(task));
   }
 
   /**
@@ -241,16 +296,22 @@ final class Lanes {
     dispatch();
   }
 
-  private Runnable runAhead(Lane lane, Task<Pending> task) {
+  private Runnable runAhead(Lane lane, Task<Pending> task, CallNotes notes) {
     Pending pending = task.record();
+    if (task.mode() == Task.Mode.ALONE) {
+      LOG.log(
+          Level.WARNING,
+          "{0} runs alone, because it was running when the process ended a second time",
+          pending.record.position());
+    }
     try {
-      KeyScheduler.Outcome outcome = lane.runAhead(task);
+      Outcome outcome = lane.runAhead(task, notes);
       return () -> {
         // The class Outages tracks how long each partition has waited for a service that the
         // handler needs. Only the partition's first unfinished record can start such a wait, so
         // only that record's success may end the wait. Report the success if this task ran that
         // record.
-        if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
+        if (outcome != Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
         scheduler.finished(task, outcome);
@@ -266,7 +327,7 @@ final class Lanes {
     // failure policy must decide whether to retry. If all earlier records of the partition have
     // finished (isLowest), the record's turn comes next, so leave the logging and the decision to
     // that turn. Otherwise the turn cannot begin yet, so do both here.
-    boolean isLowest = ask(current -> current.isLowestUnfinished(task));
+    boolean isLowest = ask(any -> scheduler.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
     if (!isLowest) {
@@ -297,9 +358,8 @@ final class Lanes {
           scheduler.settled(task, isDeadLetter && keysWait && task.record().record.key() != null);
     } catch (Pauses.Postponed postponed) {
       long dueAt = now() + shared.pauses().remaining(task.partition()).toNanos();
-      boolean hasAttempts = shared.pauses().hasAttempts(task.partition());
-      task.record().isRetry = true;
-      return () -> scheduler.postponed(task, dueAt, hasAttempts);
+      task.record().hasStoredAttempts = true;
+      return () -> scheduler.postponed(task, dueAt);
     }
   }
 

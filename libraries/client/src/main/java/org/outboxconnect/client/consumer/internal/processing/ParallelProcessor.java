@@ -2,7 +2,6 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,23 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Range;
-import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Arrival;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Pass;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Standing;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
-import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
-import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 
 /**
  * Processes the keys of each partition in parallel. The {@link KeyScheduler} decides which records
@@ -52,7 +40,7 @@ import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
  */
 final class ParallelProcessor implements Processor {
 
-  static final KeyScheduler.Limit READ_AHEAD = new KeyScheduler.Limit(20_000, 32 << 20);
+  static final ReadAhead.Limit READ_AHEAD = new ReadAhead.Limit(20_000, 32 << 20);
 
   private static final Logger LOG = System.getLogger(ParallelProcessor.class.getName());
   private static final Duration PASS_INTERVAL = Duration.ofMillis(100);
@@ -65,6 +53,7 @@ final class ParallelProcessor implements Processor {
   private final ConsumerDatabase database;
   private final InboxRows rows;
   private final Lanes lanes;
+  private final Admission admission;
   private volatile long passDueAt = System.nanoTime();
   private volatile long fullWarningDueAt = System.nanoTime();
   private long checkDueAt = System.nanoTime();
@@ -81,6 +70,7 @@ final class ParallelProcessor implements Processor {
     this.database = database;
     this.rows = new InboxRows(settings, database);
     this.lanes = new Lanes(shared, topic, READ_AHEAD);
+    this.admission = new Admission(settings, database, lanes);
   }
 
   @Override
@@ -88,15 +78,18 @@ final class ParallelProcessor implements Processor {
     passDueAt = System.nanoTime() + PASS_INTERVAL.toNanos();
     try {
       requireNoFailure();
-      boolean hasPassed = pass(lanes.ask(KeyScheduler::passes));
+      lanes.stopWaitingForOverdueSuspect(database);
+      boolean hasPassed = pass(lanes.ask(OpenPartitions::passes));
       if (!hasPassed || !batch.records().isEmpty() || System.nanoTime() - checkDueAt >= 0) {
         checkDueAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
-        admit(batch);
+        Map<TopicPartition, Standing> open = lanes.ask(OpenPartitions::standings);
+        report(batch, open);
+        admission.admit(batch, open);
       }
     } catch (Restored restored) {
       readAgain(batch);
     } finally {
-      report(batch, lanes.ask(KeyScheduler::standings));
+      report(batch, lanes.ask(OpenPartitions::standings));
     }
   }
 
@@ -144,128 +137,8 @@ final class ParallelProcessor implements Processor {
     // The advance of inbox_progress was committed later than that row, so the failover undoes the
     // advance too. The table is then below the new checkpoint, which reveals the loss.
     rows.requireInContexts(ofTenants);
-    lanes.change(scheduler -> passes.forEach(scheduler::passed));
+    lanes.change(open -> passes.forEach(open::passed));
     return true;
-  }
-
-  /**
-   * Checks that the database has not lost transactions, and adds the batch's records to the
-   * scheduler.
-   */
-  private void admit(Batch batch) {
-    Set<TopicPartition> assigned = batch.assignedRanges().keySet();
-    lanes.change(scheduler -> scheduler.beginLookup(assigned.size()));
-    Map<TopicPartition, Standing> open = lanes.ask(KeyScheduler::standings);
-    report(batch, open);
-    batch.ranges().forEach((partition, range) -> requireContinuous(open.get(partition), range));
-    List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
-    Begun begun = database.query(tables -> begin(tables, batch, records, open));
-    Map<TopicPartition, List<Arrival<Pending>>> arrivals =
-        records.stream()
-            .collect(
-                Collectors.groupingBy(
-                    Received::partition,
-                    Collectors.mapping(
-                        record -> arrivalOf(record, begun.parked()), Collectors.toList())));
-    List<TopicPartition> recovering = new ArrayList<>();
-    lanes.change(
-        scheduler -> {
-          for (Progress row : begun.previous()) {
-            TopicPartition partition = row.partition();
-            List<Arrival<Pending>> own = arrivals.get(partition);
-            if (own == null || batch.isRevoked(partition)) {
-              continue;
-            }
-            if (!open.containsKey(partition)) {
-              if (row.interrupted()) {
-                recovering.add(partition);
-              }
-              scheduler.open(
-                  partition, own.get(0).offset(), batch.checkpoint(partition), interrupted(row));
-            }
-            batch.continueAt(partition, scheduler.add(partition, own, batch.position(partition)));
-          }
-        });
-    if (!recovering.isEmpty()) {
-      LOG.log(
-          Level.WARNING,
-          "Inbox consumer [{0}] runs the unfinished records of {1} one at a time, because the previous process ended or failed while it had them. While one of them waits, its whole partition waits",
-          settings.name(),
-          recovering);
-    }
-    if (begun.anyParked()) {
-      lanes.redriveIfDue(assigned);
-    }
-  }
-
-  /**
-   * Throws {@link Restored} if the poll begins before the next expected offset, as happens when a
-   * broker has truncated its log. All records in the scheduler are then dropped and read again.
-   */
-  private static void requireContinuous(@Nullable Standing standing, Range polled) {
-    if (standing != null && polled.first() < standing.position()) {
-      throw new Restored();
-    }
-  }
-
-  /**
-   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each
-   * partition's in-flight mark over the new records.
-   *
-   * <p>This method also detects a crash of the previous process. It passes a range of offsets for
-   * each partition to {@link Begun#begin}, which reports a crash if the range overlaps the
-   * partition's stored in-flight mark. The range depends on the partition:
-   *
-   * <ul>
-   *   <li>If the partition is open, this process has written the mark, so the mark does not
-   *       indicate a crash. The range is empty.
-   *   <li>If the partition is not open yet, the range begins with the polled records. Those records
-   *       alone might not reach the mark of a crashed process. The poll begins at the offset that
-   *       was committed to Kafka, and that offset can lie far before the mark, because it is
-   *       committed only after {@code inbox_progress} has advanced. The range is therefore extended
-   *       by {@link #READ_AHEAD}, the most records that a consumer holds in memory.
-   * </ul>
-   */
-  private Begun begin(
-      Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
-      throws SQLException {
-    Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // Adjust the ranges for the detection of a crash, as described above.
-    ranges.replaceAll(
-        (partition, range) ->
-            open.containsKey(partition) || range.first() == range.end()
-                ? new Range(0, 0)
-                : new Range(range.first(), range.end() + READ_AHEAD.records()));
-    Begun begun = Begun.begin(settings, tables, batch, ranges, records);
-    Map<TopicPartition, Long> marks = new HashMap<>();
-    for (Progress row : begun.previous()) {
-      Range polled = batch.ranges().get(row.partition());
-      Standing standing = open.get(row.partition());
-      if (polled != null) {
-        long interruptedTo = standing == null ? interrupted(row).end() : standing.interruptedTo();
-        marks.put(row.partition(), Math.max(polled.end(), interruptedTo));
-      }
-    }
-    if (!marks.isEmpty()) {
-      tables.progress().mark(marks);
-    }
-    return begun;
-  }
-
-  private static Range interrupted(Progress row) {
-    return row.interrupted() ? row.unfinished() : PartitionWindow.NO_INTERRUPTION;
-  }
-
-  private static Arrival<Pending> arrivalOf(Received record, ParkedRecords parked) {
-    ConsumerRecord<byte[], byte[]> raw = record.raw();
-    long bytes =
-        (long) Math.max(0, raw.serializedKeySize()) + Math.max(0, raw.serializedValueSize());
-    for (Header header : raw.headers()) {
-      bytes += header.key().length() + (header.value() == null ? 0 : header.value().length);
-    }
-    boolean needsTurn =
-        record instanceof Received.Unreadable || parked.contains(record) || parked.blocks(record);
-    return new Arrival<>(raw.offset(), record.key(), bytes, needsTurn, new Pending(record));
   }
 
   private void report(Batch batch, Map<TopicPartition, Standing> standings) {
@@ -288,9 +161,9 @@ final class ParallelProcessor implements Processor {
    */
   private void readAgain(Batch batch) {
     lanes.setRestored(true);
-    Map<TopicPartition, Standing> standings = lanes.ask(KeyScheduler::standings);
+    Map<TopicPartition, Standing> standings = lanes.ask(OpenPartitions::standings);
     lanes.stop(standings.keySet());
-    lanes.change(scheduler -> scheduler.close(standings.keySet()));
+    lanes.change(open -> open.close(standings.keySet()));
     lanes.setRestored(false);
     standings.forEach(
         (partition, standing) -> {
@@ -311,32 +184,34 @@ final class ParallelProcessor implements Processor {
   /**
    * Removes the in-flight marks, so that an orderly stop does not look like a crash.
    *
-   * <p>A mark stays in two cases: a record was in flight during an earlier crash and is still
-   * unfinished, or the partition's first unfinished record has already used an attempt. A record
-   * has only a limited number of attempts. For a record within a mark, the partition's next
-   * consumer counts each attempt before it calls the handler. The attempt thus counts even if it
-   * crashes the process.
+   * <p>The mark of an earlier crash stays while its records are unfinished, so that the partition's
+   * next owner notes their calls too; see {@link CrashedRange}.
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
-    Map<TopicPartition, Long> counted = new HashMap<>();
+    Map<TopicPartition, Long> crashed = new HashMap<>();
     standings.forEach(
         (partition, standing) -> {
-          if (standing.countedTo() > 0) {
-            counted.put(partition, standing.countedTo());
+          if (standing.crashedTo() > 0) {
+            crashed.put(partition, standing.crashedTo());
           }
         });
     database.execute(
         tables -> {
           tables.progress().cancel(standings.keySet());
-          if (!counted.isEmpty()) {
-            tables.progress().mark(counted);
+          if (!crashed.isEmpty()) {
+            tables.progress().mark(crashed);
           }
         });
   }
 
   @Override
+  public void stopStarting() {
+    lanes.stopStarting();
+  }
+
+  @Override
   public boolean drain(Collection<TopicPartition> partitions) {
-    lanes.change(scheduler -> scheduler.drain(partitions));
+    lanes.change(open -> open.drain(partitions));
     lanes.stop(partitions);
     return !partitions.isEmpty();
   }
@@ -351,16 +226,20 @@ final class ParallelProcessor implements Processor {
     // drain() has already stopped the pool's work on these partitions. Stop it again, because the
     // previous batch can have started a redrive since then.
     lanes.stop(partitions);
+    if (lanes.fatal() == null) {
+      // A suspect's call may outlast the handover, which must not look like a crash.
+      lanes.takeBackAttempt(partitions, database);
+    }
     lanes.awaitIdle(partitions, deadline);
     try {
       pass(
-          lanes.ask(KeyScheduler::passes).stream()
+          lanes.ask(OpenPartitions::passes).stream()
               .filter(pass -> partitions.contains(pass.partition()))
               .toList());
     } catch (Restored restored) {
       lanes.setRestored(true);
     }
-    Map<TopicPartition, Standing> standings = lanes.ask(KeyScheduler::standings);
+    Map<TopicPartition, Standing> standings = lanes.ask(OpenPartitions::standings);
     standings.keySet().retainAll(partitions);
     report(batch, standings);
     Throwable fatal = lanes.fatal();
@@ -372,16 +251,16 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public void forget(Collection<TopicPartition> partitions) {
-    lanes.change(scheduler -> scheduler.revoke(partitions));
+    lanes.change(open -> open.revoke(partitions));
     lanes.stop(partitions);
   }
 
   @Override
   public Duration pauseOf(TopicPartition partition) {
-    if (lanes.ask(scheduler -> scheduler.wantsRecords(partition))) {
+    if (lanes.wantsRecords(partition)) {
       return Duration.ZERO;
     }
-    if (lanes.ask(scheduler -> scheduler.isFullBehindWaitingRecord(partition))) {
+    if (lanes.ask(open -> open.isFullBehindWaitingRecord(partition))) {
       warnOfFullPartition(partition);
     }
     return POLL_WHILE_WAITING;
@@ -401,26 +280,29 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public boolean wantsBatch() {
-    if (lanes.fatal() != null || lanes.isRestored() || lanes.ask(KeyScheduler::waitsForPass)) {
+    if (lanes.fatal() != null
+        || lanes.isRestored()
+        || lanes.overdueSuspect().isPresent()
+        || lanes.ask(OpenPartitions::waitsForPass)) {
       return true;
     }
     return System.nanoTime() - passDueAt >= 0
-        && lanes.ask(
-            scheduler ->
-                scheduler.hasPasses() || !committable(scheduler.standings()).equals(reported));
+        && lanes.ask(open -> open.hasPasses() || !committable(open.standings()).equals(reported));
   }
 
   @Override
   public Optional<Duration> patience() {
-    if (lanes.ask(scheduler -> scheduler.isRunning() || scheduler.hasPasses())) {
+    if (lanes.isRunning() || lanes.ask(OpenPartitions::hasPasses)) {
       return Optional.of(POLL_WHILE_RUNNING);
     }
-    return lanes.ask(KeyScheduler::hasRecords) ? Optional.of(POLL_WHILE_WAITING) : Optional.empty();
+    return lanes.ask(OpenPartitions::hasRecords)
+        ? Optional.of(POLL_WHILE_WAITING)
+        : Optional.empty();
   }
 
   @Override
   public void resume() {
-    lanes.dispatch();
+    lanes.resume();
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer.internal.processing;
 import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -14,9 +15,10 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.processing.Task.Outcome;
 
 /**
  * Holds the records of one partition that have been read, but are not yet stored as finished in the
@@ -27,27 +29,14 @@ import org.outboxconnect.client.consumer.internal.Range;
  * the stored offset is beyond the record's offset. A finished record stays in this window until the
  * table has passed it. The <em>lowest</em> of several records is the one with the lowest offset.
  *
- * <p>To <em>run</em> a record means to process it in a transaction. A record that keeps failing
- * gets a limited number of <em>attempts</em>, and then becomes a dead letter. A record runs in one
- * of two ways:
- *
- * <ul>
- *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of
- *       other keys may still be unfinished. If the record fails, the failure does not count as an
- *       attempt.
- *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition.
- *       Attempts are counted only in a turn, and only in a turn can the record become a dead
- *       letter.
- * </ul>
- *
- * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running
- * ahead, or an earlier record of its key is a dead letter.
+ * <p>A record normally runs <em>ahead</em>, as soon as the earlier records of its key have
+ * finished. It needs a <em>turn</em>, which comes once the table has passed all earlier records,
+ * if, for example, it has failed while running ahead, or an earlier record of its key is a dead
+ * letter. {@link KeyScheduler} describes the difference.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
 final class PartitionWindow<R> {
-
-  static final Range NO_INTERRUPTION = new Range(0, 0);
 
   private enum State {
     /** The record may run ahead as soon as the earlier records of its key have finished. */
@@ -70,15 +59,21 @@ final class PartitionWindow<R> {
     private State state;
     private long dueAt = Long.MIN_VALUE;
     private long retryAt;
-    private boolean hasAttempts;
+    private int crashes;
     private boolean hasRow;
 
-    private Entry(KeyScheduler.Arrival<R> arrival, State state) {
+    private Entry(Arrival<R> arrival, State state) {
       this.offset = arrival.offset();
       this.record = arrival.record();
       this.key = arrival.key();
       this.bytes = arrival.bytes();
+      this.crashes = arrival.crashes();
       this.state = state;
+    }
+
+    /** See {@link RecordHistory#crashes}. It becomes 0 once a call has ended without a crash. */
+    int crashes() {
+      return crashes;
     }
   }
 
@@ -114,6 +109,9 @@ final class PartitionWindow<R> {
   private final Queue<Entry<R>> ready =
       new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
 
+  /** The records that would be {@link #ready}, but have to run alone; see {@link Isolation}. */
+  private final List<Entry<R>> suspects = new ArrayList<>();
+
   /**
    * The records that have failed while running ahead and may run ahead again, in the order in which
    * their retries are due.
@@ -133,44 +131,35 @@ final class PartitionWindow<R> {
    */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
-  /**
-   * The offsets of the <em>interrupted</em> records, which may have been running when a consumer's
-   * process crashed. One of these records may have caused the crash. They therefore run one at a
-   * time, each in its turn, so that another crash can be attributed to one record.
-   */
-  private Range interrupted;
+  private final CrashedRange crashed;
 
+  /** The offsets that are running, in this window or in an earlier one of the same partition. */
+  private final Set<Long> running;
+
+  /** An offset that the column {@code inbox_progress.finished_to} has durably reached. */
   private long checkpoint;
+
   private long position;
   private long bytes;
 
-  PartitionWindow(TopicPartition partition, long position, long checkpoint, Range interrupted) {
+  PartitionWindow(
+      TopicPartition partition,
+      long position,
+      long checkpoint,
+      CrashedRange crashed,
+      Set<Long> running) {
     this.partition = partition;
     this.position = position;
     this.checkpoint = checkpoint;
-    this.interrupted = interrupted;
+    this.crashed = crashed;
+    this.running = running;
   }
 
-  /**
-   * An offset that the column {@code inbox_progress.finished_to} has durably reached for this
-   * partition.
-   */
-  long checkpoint() {
-    return checkpoint;
-  }
-
-  /** The next offset to read. */
-  long position() {
-    return position;
-  }
-
-  /**
-   * The offset that may be committed to Kafka. It is the lowest offset that {@code inbox_progress}
-   * has not passed.
-   */
-  long committable() {
-    Entry<R> first = finished.isEmpty() ? rest.peekFirst() : finished.peekFirst();
-    return first == null ? position : first.offset;
+  Standing standing() {
+    long unfinished = rest.isEmpty() ? position : rest.getFirst().offset;
+    long committable = finished.isEmpty() ? unfinished : finished.getFirst().offset;
+    return new Standing(
+        committable, checkpoint, position, unfinished < crashed.end() ? crashed.end() : 0);
   }
 
   int size() {
@@ -185,43 +174,6 @@ final class PartitionWindow<R> {
     return ready.size();
   }
 
-  /** The end of the range of interrupted offsets, or 0 if there is no such range. */
-  long interruptedTo() {
-    return interrupted.end();
-  }
-
-  /**
-   * Whether the record at this offset has to stay unread until the interrupted records have run. If
-   * it ran in parallel with them, a second crash could be attributed to the wrong record.
-   */
-  boolean isBehindInterrupted(long offset) {
-    return offset >= interrupted.end()
-        && !rest.isEmpty()
-        && rest.getFirst().offset < interrupted.end();
-  }
-
-  boolean wasInterrupted(Entry<R> entry) {
-    return interrupted.first() <= entry.offset && entry.offset < interrupted.end();
-  }
-
-  /**
-   * Returns the offset below which attempts have to be counted in advance. The consumer that gets
-   * this partition next counts each attempt of those records before it calls the handler, so that
-   * an attempt counts even if it crashes the process.
-   *
-   * <p>The offset lies beyond all unfinished interrupted records. It also lies beyond the lowest
-   * unfinished record, if that record has already used an attempt. The result is 0 if there is no
-   * record of either kind.
-   */
-  long countedTo() {
-    Entry<R> lowest = rest.peekFirst();
-    long interruptedTo =
-        (lowest == null ? position : lowest.offset) < interrupted.end() ? interrupted.end() : 0;
-    return lowest != null && lowest.hasAttempts
-        ? Math.max(interruptedTo, lowest.offset + 1)
-        : interruptedTo;
-  }
-
   /**
    * Notes that the database is about to be queried for the dead letters that affect newly polled
    * records.
@@ -230,9 +182,25 @@ final class PartitionWindow<R> {
     newlyParkedKeys.clear();
   }
 
-  void add(KeyScheduler.Arrival<R> arrival) {
+  /**
+   * Adds records for as long as there is room.
+   *
+   * @param end the next offset to read if all records are added
+   */
+  void addWhile(BooleanSupplier hasRoom, List<Arrival<R>> arrivals, long end) {
+    for (Arrival<R> arrival : arrivals) {
+      if (!hasRoom.getAsBoolean()) {
+        position = arrival.offset();
+        return;
+      }
+      add(arrival);
+    }
+    position = end;
+  }
+
+  private void add(Arrival<R> arrival) {
     Entry<R> entry = new Entry<>(arrival, State.QUEUED);
-    if (arrival.needsTurn() || wasInterrupted(entry) || newlyParkedKeys.contains(entry.key)) {
+    if (arrival.needsTurn() || newlyParkedKeys.contains(entry.key)) {
       entry.state = State.NEEDS_TURN;
     }
     rest.add(entry);
@@ -244,8 +212,13 @@ final class PartitionWindow<R> {
     }
   }
 
-  void readTo(long offset) {
-    position = offset;
+  List<Entry<R>> suspects() {
+    return suspects;
+  }
+
+  void startSuspect(Entry<R> entry) {
+    suspects.remove(entry);
+    entry.state = State.RUNNING;
   }
 
   /** Starts the lowest record that is ready to run ahead. Returns null if there is none. */
@@ -277,27 +250,27 @@ final class PartitionWindow<R> {
     return !rest.isEmpty() && rest.getFirst().state == State.NEEDS_TURN;
   }
 
-  List<R> predecessorsOf(Entry<R> entry) {
-    return List.copyOf(keyOf(entry).predecessors);
+  Task<R> taskOf(Entry<R> entry, long number, Task.Mode mode) {
+    boolean isNoted = entry.crashes > 0 || crashed.mayHaveCausedCrash(entry.offset, entry.key);
+    List<R> predecessors = List.copyOf(keyOf(entry).predecessors);
+    return new Task<>(number, this, entry, mode, isNoted, checkpoint, predecessors);
   }
 
   /**
-   * Returns the record whose turn is due, or null. A turn is due only after {@code inbox_progress}
-   * has passed all earlier records.
+   * Starts the record whose turn is due. Returns null if there is none. A turn is due only after
+   * {@code inbox_progress} has passed all earlier records.
    */
-  @Nullable Entry<R> dueTurn(long now) {
-    Entry<R> lowest = rest.peekFirst();
-    return finished.isEmpty()
-            && lowest != null
-            && lowest.state == State.NEEDS_TURN
-            && lowest.dueAt <= now
-        ? lowest
-        : null;
-  }
-
-  void startTurn(Entry<R> entry) {
-    retries.remove(entry);
-    entry.state = State.RUNNING;
+  @Nullable Entry<R> startTurn(long now) {
+    if (!finished.isEmpty()
+        || !isBlocked()
+        || rest.getFirst().dueAt > now
+        || running.contains(rest.getFirst().offset)) {
+      return null;
+    }
+    Entry<R> lowest = rest.getFirst();
+    retries.remove(lowest);
+    lowest.state = State.RUNNING;
+    return lowest;
   }
 
   boolean isLowestUnfinished(Entry<R> entry) {
@@ -305,12 +278,13 @@ final class PartitionWindow<R> {
   }
 
   /** Notes that a record that ran ahead has finished. */
-  void finish(Entry<R> entry, KeyScheduler.Outcome outcome) {
+  void finish(Entry<R> entry, Outcome outcome) {
     Key<R> key = keyOf(entry);
-    if (outcome == KeyScheduler.Outcome.APPLIED) {
+    if (outcome == Outcome.APPLIED) {
       key.predecessors.clear();
+      crashed.applied(entry.offset, entry.key);
     }
-    if (outcome != KeyScheduler.Outcome.FILTERED) {
+    if (outcome != Outcome.FILTERED) {
       entry.hasRow = true;
       key.predecessors.add(entry.record);
     }
@@ -348,39 +322,39 @@ final class PartitionWindow<R> {
   /** Makes a failed record wait for its turn. The later records of its key wait behind it. */
   void block(Entry<R> entry) {
     entry.state = State.NEEDS_TURN;
+    entry.crashes = 0;
   }
 
-  /**
-   * Like {@link #block}, but lets the record run ahead again at the time {@code retryAt}, if its
-   * turn has not come by then.
-   */
-  void blockUntil(Entry<R> entry, long retryAt) {
-    block(entry);
-    entry.retryAt = retryAt;
+  /** Lets a blocked record run ahead again at a time, if its turn has not come by then. */
+  void retryAt(Entry<R> entry, long time) {
+    entry.retryAt = time;
     retries.add(entry);
   }
 
   /** Makes the lowest unfinished record wait for its next turn. */
-  void postpone(Entry<R> entry, long dueAt, boolean hasAttempts) {
+  void postpone(Entry<R> entry, long dueAt) {
     block(entry);
     entry.dueAt = dueAt;
-    entry.hasAttempts |= hasAttempts;
-    if (entry.offset + 1 >= interrupted.end()) {
-      // If there were interrupted records, the last one has run, and has failed without crashing
-      // the process. The records therefore do not have to run one at a time any more.
-      interrupted = NO_INTERRUPTION;
+  }
+
+  /** Undoes the start of a record that was to run ahead. */
+  void requeue(Entry<R> entry) {
+    entry.state = State.QUEUED;
+    offerFirst(keyOf(entry));
+  }
+
+  /** Lets a record run that has waited for its own call from before the partition was reopened. */
+  void earlierCallEnded(long offset) {
+    for (Key<R> key : keys.values()) {
+      if (!key.unfinished.isEmpty() && key.unfinished.getFirst().offset == offset) {
+        offerFirst(key);
+      }
     }
   }
 
-  /** Undoes {@link #startReady} or {@link #startRetry}. */
-  void requeue(Entry<R> entry) {
-    entry.state = State.QUEUED;
-    ready.add(entry);
-  }
-
-  /** The number of finished records that {@code inbox_progress} may pass. */
-  int passable() {
-    return finished.size();
+  /** Whether there are finished records that {@code inbox_progress} may pass. */
+  boolean hasPass() {
+    return !finished.isEmpty();
   }
 
   /**
@@ -391,17 +365,10 @@ final class PartitionWindow<R> {
     return !finished.isEmpty() && (rest.isEmpty() || rest.getFirst().state == State.NEEDS_TURN);
   }
 
-  /** The offset after the last record that {@code inbox_progress} may pass. */
-  long passableTo() {
-    return finished.getLast().offset + 1;
-  }
-
-  /**
-   * The records that {@code inbox_progress} may pass and that must have an inbox row. A record that
-   * the application's filter has rejected has no such row.
-   */
-  List<R> passableRows() {
-    return finished.stream().filter(entry -> entry.hasRow).map(entry -> entry.record).toList();
+  /** Returns the records that {@code inbox_progress} may pass, if {@link #hasPass} is true. */
+  Pass<R> nextPass() {
+    List<R> rows = finished.stream().filter(each -> each.hasRow).map(each -> each.record).toList();
+    return new Pass<>(this, finished.size(), finished.getLast().offset + 1, checkpoint, rows);
   }
 
   /** Removes the first finished records, which {@code inbox_progress} has passed. */
@@ -422,8 +389,8 @@ final class PartitionWindow<R> {
 
   private void offerFirst(Key<R> key) {
     Entry<R> first = key.unfinished.peekFirst();
-    if (first != null && first.state == State.QUEUED) {
-      ready.add(first);
+    if (first != null && first.state == State.QUEUED && !running.contains(first.offset)) {
+      (first.crashes > 0 ? suspects : ready).add(first);
     }
   }
 

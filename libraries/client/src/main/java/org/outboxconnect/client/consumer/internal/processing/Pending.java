@@ -42,10 +42,13 @@ final class Pending {
   int attemptsAhead;
 
   /**
-   * Whether the record has failed, and its retry has been postponed to a later turn. Each further
-   * attempt is then counted before the handler is called, so that a crash counts as an attempt too.
+   * Whether the record may have attempts in {@code inbox_attempt}. Its turn then counts each
+   * further attempt before the handler is called.
    */
-  boolean isRetry;
+  boolean hasStoredAttempts;
+
+  /** See {@link RecordHistory#hasUnprovenAttempt}. */
+  boolean hasUnprovenAttempt;
 
   /**
    * Whether the record's inbox row is in a tenant's database or schema, which the application's
@@ -53,8 +56,10 @@ final class Pending {
    */
   boolean isOfTenant;
 
-  Pending(Received record) {
+  Pending(Received record, RecordHistory history) {
     this.record = record;
+    hasStoredAttempts = history.state().attempts() > 0;
+    hasUnprovenAttempt = history.hasUnprovenAttempt();
   }
 
   /**

@@ -45,7 +45,7 @@ public final class ConsumerTables {
       return new Tables(
           connection,
           new StandardProgressTable(standard.sql(), rows),
-          new StandardAttemptTable(standard.sql(), rows),
+          new StandardAttemptTable(standard.sql(), rows, false),
           new StandardParkedTable(standard.sql(), rows),
           new StandardRetryRequests(standard.sql(), rows));
     }
@@ -53,7 +53,7 @@ public final class ConsumerTables {
     return new Tables(
         connection,
         new PostgresProgressTable(sql, rows),
-        new PostgresAttemptTable(sql, rows),
+        new PostgresAttemptTable(sql, rows, false),
         new PostgresParkedTable(sql, rows),
         new PostgresRetryRequests(sql, rows));
   }

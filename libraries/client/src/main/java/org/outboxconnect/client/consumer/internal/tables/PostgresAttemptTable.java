@@ -11,8 +11,11 @@ import org.outboxconnect.contract.internal.Queries;
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
  * instead of only the topic's name. The message ID is needed because a topic that was deleted and
  * recreated has different messages at the same offsets.
+ *
+ * @param isOfCalls whether this is the view that {@link #calls} returns
  */
-record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
+record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows, boolean isOfCalls)
+    implements AttemptTable {
 
   // Counts an attempt. The count must survive a crash of the consumer's process, but need not
   // survive a crash of the database server. The statement therefore turns synchronous_commit off
@@ -57,6 +60,12 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
       WHERE consumer = ? AND split_part(topic, '/', 1) = split_part(?, '/', 1)
         AND partition = ? AND record_offset = ?""";
 
+  private static final String ALL =
+      """
+      SELECT split_part(topic, '/', 1), partition, record_offset, split_part(topic, '/', 2),
+        attempts, error
+      FROM inbox_attempt WHERE consumer = ?""";
+
   @Override
   public RetryState start(Received record, int crashes) throws SQLException {
     Queries.RowMapper<RetryState> before =
@@ -79,12 +88,22 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
     sql.batch(DELETE, records, this::key);
   }
 
+  @Override
+  public AttemptTable calls() {
+    return new PostgresAttemptTable(sql, rows, true);
+  }
+
+  @Override
+  public Snapshot snapshot() throws SQLException {
+    return Snapshot.of(sql.query(ALL, Snapshot::row, rows.consumer()));
+  }
+
   private List<?> key(Received record) {
     RecordPosition position = record.position();
     return List.of(
         rows.consumer(),
         position.topic() + "/" + record.messageId(),
         position.partition(),
-        position.offset());
+        isOfCalls ? AttemptTable.callOffset(position.offset()) : position.offset());
   }
 }

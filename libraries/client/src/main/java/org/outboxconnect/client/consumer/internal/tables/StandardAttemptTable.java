@@ -15,8 +15,10 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Implements {@link AttemptTable}, which counts the attempts to process a record, for the SQL
  * databases other than PostgreSQL.
+ *
+ * @param isOfCalls whether this is the view that {@link #calls} returns
  */
-record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable {
+record StandardAttemptTable(Sql sql, ConsumerRows rows, boolean isOfCalls) implements AttemptTable {
 
   @Override
   public RetryState start(Received record, int crashes) throws SQLException {
@@ -46,13 +48,34 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
   public void delete(List<Received> records) throws SQLException {
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
-      List<?> key = rows.key(record.position());
+      List<?> key = key(record);
       // Delete the row only if it exists. A DELETE that finds no row makes MySQL's InnoDB take a
       // gap lock in the index, which blocks the inserts of other transactions.
       if (sql.number("SELECT attempts" + from, key).isPresent()) {
         sql.update("DELETE" + from, key);
       }
     }
+  }
+
+  @Override
+  public AttemptTable calls() {
+    return new StandardAttemptTable(sql, rows, true);
+  }
+
+  @Override
+  public Snapshot snapshot() throws SQLException {
+    return Snapshot.of(
+        sql.query(
+            "SELECT topic, partition_number, record_offset, COALESCE(message_id, 'null'), attempts, error FROM %s WHERE consumer = ?"
+                .formatted(rows.table("attempt")),
+            Snapshot::row,
+            rows.consumer()));
+  }
+
+  private List<?> key(Received record) {
+    long offset = record.raw().offset();
+    return List.of(
+        rows.key(record.partition()), isOfCalls ? AttemptTable.callOffset(offset) : offset);
   }
 
   /**
@@ -67,7 +90,7 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
                 + RECORD
                 + " AND COALESCE(message_id, 'null') = ?",
             row -> new RetryState(row.getInt(1), row.getString(2)),
-            rows.key(record.position()),
+            key(record),
             String.valueOf(record.messageId()))
         .stream()
         .findFirst();
@@ -80,7 +103,7 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
   private void write(Received record, RetryState state) throws SQLException {
     List<?> values =
         Arrays.<@Nullable Object>asList(
-            record.messageId(), state.attempts(), state.lastError(), rows.key(record.position()));
+            record.messageId(), state.attempts(), state.lastError(), key(record));
     Table table = rows.table("attempt");
     if (!sql.insertIfAbsent(
         "INSERT INTO %s (message_id, attempts, error, consumer, topic, partition_number, record_offset) VALUES (?, ?, ?, ?, ?, ?, ?)"

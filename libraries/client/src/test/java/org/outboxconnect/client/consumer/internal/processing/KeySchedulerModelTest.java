@@ -24,6 +24,16 @@ class KeySchedulerModelTest {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void should_not_delay_healthy_keys_when(DelaySimulation.Disruption disruption) {
+    for (long seed = FIRST; seed < FIRST + Math.max(1, SEEDS / 100); seed++) {
+      assertThat(catchThrowable(new DelaySimulation(seed, disruption)::run))
+          .as("seed %d", seed)
+          .isNull();
+    }
+  }
+
+  @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void should_catch(SchedulerDefect defect) {
     Throwable failure = null;

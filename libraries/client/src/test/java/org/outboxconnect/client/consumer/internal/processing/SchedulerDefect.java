@@ -11,7 +11,9 @@ enum SchedulerDefect {
   TRUSTS_A_DUPLICATE_AS_THE_ONLY_PREDECESSOR("Out of order"),
   LETS_A_KEY_PASS_ITS_DEAD_LETTER("Out of order"),
   MISSES_A_DEAD_LETTER_DURING_THE_LOOKUP("Out of order"),
-  RUNS_INTERRUPTED_RECORDS_AHEAD("has not finished");
+  OVERLOOKS_A_FIRST_CRASH("has not finished"),
+  OVERLOOKS_A_SECOND_CRASH("has not finished"),
+  KEEPS_THE_ATTEMPT_OF_AN_OVERDUE_SUSPECT("innocent");
 
   final String symptom;
 

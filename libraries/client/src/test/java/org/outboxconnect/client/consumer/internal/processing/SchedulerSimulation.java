@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Limit;
+import org.outboxconnect.client.consumer.internal.processing.ReadAhead.Limit;
 
 /**
  * One seeded run of two consumers with parallel keys. They meet crashes, rebalances, failing keys
@@ -29,6 +29,9 @@ final class SchedulerSimulation {
   /** By which factor the steps of a batch are slower than those of a task. */
   final int batchDelay;
 
+  /** How long the scheduler waits for a running call. */
+  final int patience;
+
   long now;
 
   private final SchedulerDefect defect;
@@ -44,6 +47,33 @@ final class SchedulerSimulation {
     threads = 1 + random.nextInt(5);
     batchDelay = random.nextBoolean() ? 1 : 6;
     limit = new Limit(6 + random.nextInt(60), 300 + random.nextInt(3000));
+    patience = 1 + random.nextInt(100);
+  }
+
+  /** Creates a world without records, members or faults, for a {@link DelaySimulation}. */
+  SchedulerSimulation(long seed, int partitions) {
+    defect = SchedulerDefect.NONE;
+    random = new Random(new Random(seed).nextLong());
+    log = new SimulatedLog(partitions);
+    database = new SimulatedDatabase(log);
+    threads = 6 + random.nextInt(4);
+    batchDelay = 1;
+    limit = new Limit(DelaySimulation.RECORDS_IN_MEMORY, Integer.MAX_VALUE);
+    patience = DelaySimulation.PATIENCE;
+  }
+
+  SimulatedMember join(List<TopicPartition> partitions) {
+    SimulatedMember member = new SimulatedMember(this);
+    members.add(member);
+    move(partitions, member);
+    return member;
+  }
+
+  void move(List<TopicPartition> partitions, SimulatedMember member) {
+    for (TopicPartition partition : partitions) {
+      member.assign(partition);
+      owners.put(partition, member);
+    }
   }
 
   void run() {
@@ -92,8 +122,7 @@ final class SchedulerSimulation {
       if (!owners.containsKey(partition)) {
         SimulatedMember member = anyMember();
         noticeLostPartitions(member);
-        member.assign(partition);
-        owners.put(partition, member);
+        move(List.of(partition), member);
       }
     }
   }

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.client.consumer.internal.processing.SimulatedLog.Logged;
 
 /**
@@ -21,7 +22,10 @@ final class SimulatedDatabase {
   static final class Tables {
     final Set<Integer> inbox = new HashSet<>();
     final Set<Logged> parked = new LinkedHashSet<>();
-    final Map<Logged, Integer> attempts = new HashMap<>();
+    final Map<Logged, RetryState> attempts = new HashMap<>();
+
+    /** How many noted calls of each record have not ended. */
+    final Map<Logged, Integer> calls = new HashMap<>();
 
     /** From {@code finished_to} to {@code started_to}. */
     final Map<TopicPartition, Range> progress = new HashMap<>();
@@ -31,6 +35,7 @@ final class SimulatedDatabase {
       copy.inbox.addAll(inbox);
       copy.parked.addAll(parked);
       copy.attempts.putAll(attempts);
+      copy.calls.putAll(calls);
       copy.progress.putAll(progress);
       return copy;
     }
@@ -63,6 +68,23 @@ final class SimulatedDatabase {
 
   boolean hasRow(Logged record) {
     return tables.inbox.contains(record.event().id());
+  }
+
+  boolean hasAttempts(Logged record) {
+    return tables.attempts.containsKey(record);
+  }
+
+  RecordHistory historyOf(Logged record) {
+    return new RecordHistory(
+        tables.attempts.getOrDefault(record, RetryState.UNTRIED),
+        tables.calls.getOrDefault(record, 0));
+  }
+
+  /** Adds to a record's attempts, and sets its last error. */
+  void count(Logged record, int change, String error) {
+    int attempts = historyOf(record).state().attempts() + change;
+    tables.attempts.compute(
+        record, (same, old) -> attempts > 0 ? new RetryState(attempts, error) : null);
   }
 
   boolean isSettled(Logged record) {
@@ -129,6 +151,7 @@ final class SimulatedDatabase {
 
   static boolean succeeds(Logged record, long now) {
     return record.event().handling() == SimulatedLog.Handling.SUCCEEDS
+        || record.event().handling() == SimulatedLog.Handling.FAILS_AHEAD
         || (record.event().handling() == SimulatedLog.Handling.FAILS_AT_FIRST
             && now >= record.event().failsUntil());
   }

@@ -17,7 +17,14 @@ final class SimulatedLog {
     /** It fails until a given time. */
     FAILS_AT_FIRST,
     ALWAYS_FAILS,
-    ENDS_THE_PROCESS
+    ENDS_THE_PROCESS,
+    /** It waits for a service that stays down, which uses no attempts. */
+    WAITS,
+    HANGS,
+    /** It fails ahead, and succeeds in its turn. */
+    FAILS_AHEAD,
+    /** It fails ahead, and hangs in its turn. */
+    HANGS_IN_ITS_TURN
   }
 
   record Event(int id, String key, int bytes, Handling handling, long failsUntil) {}
@@ -47,6 +54,22 @@ final class SimulatedLog {
       }
       partitions.put(partition, records);
     }
+  }
+
+  /** Creates a topic without records. */
+  SimulatedLog(int partitionCount) {
+    for (int number = 0; number < partitionCount; number++) {
+      partitions.put(new TopicPartition("events", number), new ArrayList<>());
+    }
+  }
+
+  Logged append(TopicPartition partition, String key, Handling handling) {
+    int id = partitions.values().stream().mapToInt(List::size).sum();
+    List<Logged> records = partitions.get(partition);
+    Event event = new Event(id, partition.partition() + "-" + key, 1, handling, 0);
+    Logged record = new Logged(partition, records.size(), event);
+    records.add(record);
+    return record;
   }
 
   private static Event newEvent(Random random, int id, String key) {

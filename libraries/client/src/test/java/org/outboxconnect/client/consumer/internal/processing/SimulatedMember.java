@@ -10,14 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Arrival;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Mode;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Outcome;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Pass;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Standing;
-import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 import org.outboxconnect.client.consumer.internal.processing.SimulatedLog.Handling;
 import org.outboxconnect.client.consumer.internal.processing.SimulatedLog.Logged;
+import org.outboxconnect.client.consumer.internal.processing.Task.Mode;
+import org.outboxconnect.client.consumer.internal.processing.Task.Outcome;
 
 /**
  * One process with a real {@link KeyScheduler}, and models of the transactions that {@link Lane}
@@ -30,6 +26,7 @@ final class SimulatedMember {
 
   private final SchedulerSimulation world;
   private final SimulatedDatabase database;
+  private final OpenPartitions<Logged> open;
   private final KeyScheduler<Logged> scheduler;
 
   /** The partitions that it believes to own, each with its position and its known checkpoint. */
@@ -41,22 +38,40 @@ final class SimulatedMember {
   private Runnable batchStep;
 
   private boolean isRestored;
+  private boolean wasMemoryUsedUp;
+
+  /** How many records have run alone. */
+  int runsAlone;
 
   /** A running task. It has a report once its transaction has ended. */
   private static final class Running {
     final Task<Logged> task;
+    final long startedAt;
     Runnable report;
     boolean isStopped;
+    boolean hasBegun;
 
-    Running(Task<Logged> task) {
+    /** Whether a crash would count as an attempt of the record. */
+    boolean isCounted;
+
+    Running(Task<Logged> task, long startedAt) {
       this.task = task;
+      this.startedAt = startedAt;
+      this.isCounted = task.mode() == Mode.ALONE;
+    }
+
+    boolean hangs() {
+      Handling handling = task.record().event().handling();
+      return handling == Handling.HANGS
+          || (handling == Handling.HANGS_IN_ITS_TURN && !task.mode().isAhead());
     }
   }
 
   SimulatedMember(SchedulerSimulation world) {
     this.world = world;
     this.database = world.database;
-    this.scheduler = new KeyScheduler<>(world.threads, world.limit);
+    this.open = new OpenPartitions<>(world.threads, world.limit);
+    this.scheduler = new KeyScheduler<>(open, world.threads, world.patience);
   }
 
   Set<TopicPartition> partitions() {
@@ -79,34 +94,102 @@ final class SimulatedMember {
       if (world.random.nextInt(world.batchDelay) == 0) {
         advanceBatch();
       }
-    } else if (scheduler.startRedrive()) {
+    } else if (scheduler.startRedrive(world.now)) {
       database.redrive(partitions(), world.now);
       scheduler.endRedrive();
     }
+  }
+
+  /** Does all that is due in one round of a {@link DelaySimulation}. */
+  void round() {
+    for (int batch = 0; batch < 3; batch++) {
+      advanceBatch();
+      endBatch();
+    }
+    for (int thread = 0; thread < world.threads; thread++) {
+      startTask();
+    }
+    for (Running lane : List.copyOf(lanes)) {
+      boolean isDuplicate = database.hasRow(lane.task.record());
+      boolean hasReturned = world.now - lane.startedAt >= DelaySimulation.CALL && !lane.hangs();
+      if (!lane.hasBegun || isDuplicate || hasReturned) {
+        advance(lane);
+      }
+    }
+  }
+
+  boolean isRunning() {
+    return !lanes.isEmpty();
+  }
+
+  boolean hangsOn(Logged record) {
+    return lanes.stream().anyMatch(lane -> lane.task.record().equals(record) && lane.hangs());
   }
 
   private void startTask() {
     if (isRestored) {
       return;
     }
-    scheduler.next(world.now).ifPresent(task -> lanes.add(new Running(task)));
+    Task<Logged> task = scheduler.next(world.now).orElse(null);
+    if (task != null) {
+      lanes.add(new Running(task, world.now));
+      runsAlone += task.mode() == Mode.ALONE || task.mode() == Mode.BESIDE_OVERDUE_CALLS ? 1 : 0;
+    }
     require(lanes.size() <= world.threads, "%d records run at once", lanes.size());
     require(
-        lanes.size() < 2 || lanes.stream().noneMatch(lane -> lane.task.mode() == Mode.TURN_ALONE),
-        "An interrupted record runs beside another");
-    require(
-        lanes.stream().filter(lane -> !lane.task.mode().isAhead()).count() < 2,
-        "Two turns run at once");
+        lanes.size() < 2 || lanes.stream().noneMatch(lane -> lane.isCounted),
+        "A crash would count against a record that may be innocent");
+    List<Running> turns = lanes.stream().filter(lane -> !lane.task.mode().isAhead()).toList();
+    require(turns.size() <= (world.threads + 1) / 2, "%d turns run at once", turns.size());
   }
 
   private void advance(Running lane) {
-    if (lane.report != null) {
+    if (!lane.hasBegun) {
+      begin(lane);
+    } else if (lane.report != null) {
       lanes.remove(lane);
       lane.report.run();
     } else {
       lane.report = lane.task.mode().isAhead() ? runAhead(lane) : runTurn(lane);
+      if (world.isAlive(this)) {
+        end(lane);
+      }
       database.keep();
     }
+  }
+
+  /** Models what {@link CallNotes} stores before a call. */
+  private void begin(Running lane) {
+    lane.hasBegun = true;
+    Logged record = lane.task.record();
+    if (lane.task.mode().isAhead() && lane.task.isNoted()) {
+      database.tables.calls.merge(record, 1, Integer::sum);
+      if (lane.isCounted) {
+        database.count(record, 1, null);
+      }
+      database.keep();
+    }
+  }
+
+  private void end(Running lane) {
+    takeBackAttempt(lane);
+    if (lane.task.isNoted()) {
+      database.tables.calls.remove(lane.task.record());
+    }
+  }
+
+  private void takeBackAttempt(Running lane) {
+    if (lane.isCounted && lane.hasBegun) {
+      database.count(lane.task.record(), -1, null);
+    }
+    lane.isCounted = false;
+  }
+
+  private void stopWaitingFor(Task<Logged> suspect) {
+    if (!world.has(SchedulerDefect.KEEPS_THE_ATTEMPT_OF_AN_OVERDUE_SUSPECT)) {
+      lanes.stream().filter(lane -> lane.task.equals(suspect)).forEach(this::takeBackAttempt);
+    }
+    scheduler.stopWaitingFor(suspect);
   }
 
   private Runnable runAhead(Running lane) {
@@ -115,11 +198,15 @@ final class SimulatedMember {
     if (record.event().handling() == Handling.FILTERED) {
       return () -> scheduler.finished(task, Outcome.FILTERED);
     } else if (database.hasRow(record)) {
-      boolean isTrusted = world.has(SchedulerDefect.TRUSTS_A_DUPLICATE_AS_THE_ONLY_PREDECESSOR);
+      boolean isTrusted =
+          world.has(SchedulerDefect.TRUSTS_A_DUPLICATE_AS_THE_ONLY_PREDECESSOR) && !task.isNoted();
       return () -> scheduler.finished(task, isTrusted ? Outcome.APPLIED : Outcome.DUPLICATE);
     } else if (!task.predecessors().stream().allMatch(database::hasRow)
         && !world.has(SchedulerDefect.OMITS_THE_CHECK_OF_THE_PREDECESSORS)) {
       return restored(lane);
+    } else if (record.event().handling() == Handling.FAILS_AHEAD
+        || record.event().handling() == Handling.HANGS_IN_ITS_TURN) {
+      return () -> scheduler.failed(task, world.now);
     } else if (!callHandler(record)) {
       return world.random.nextInt(4) == 0
           ? () -> scheduler.failed(task, world.now)
@@ -139,17 +226,27 @@ final class SimulatedMember {
     if (isBehind(task.partition(), task.checkpoint())) {
       return restored(lane);
     }
-    int attempts = tables.attempts.getOrDefault(record, 0);
+    if (record.event().handling() == Handling.WAITS) {
+      return () -> scheduler.postponed(task, world.now + world.random.nextInt(100));
+    }
+    int attempts = database.historyOf(record).state().attempts();
     boolean isDeadLetter =
         tables.parked.contains(record)
             || attempts >= ATTEMPTS
             || database.isKeyParkedBefore(record);
+    require(
+        attempts < ATTEMPTS || record.event().handling() != Handling.SUCCEEDS,
+        "The innocent %s has used up its attempts",
+        record);
     if (isDeadLetter) {
       tables.parked.add(record);
     } else if (!database.isSettled(record)) {
-      tables.attempts.put(record, attempts + 1);
       if (!callHandler(record)) {
-        return () -> scheduler.postponed(task, world.now + world.random.nextInt(100), true);
+        // A crash in a turn uses no attempt, because the next owner takes it back.
+        if (world.isAlive(this)) {
+          database.count(record, 1, "failed");
+        }
+        return () -> scheduler.postponed(task, world.now + world.random.nextInt(100));
       }
       database.apply(record);
     }
@@ -197,7 +294,8 @@ final class SimulatedMember {
       readAgain();
       return;
     }
-    List<Pass<Logged>> passes = scheduler.passes();
+    scheduler.overdueSuspect(world.now).ifPresent(this::stopWaitingFor);
+    List<Pass<Logged>> passes = open.passes();
     batchStep = () -> pass(passes);
   }
 
@@ -214,7 +312,7 @@ final class SimulatedMember {
     database.keep();
     batchStep =
         () -> {
-          passes.forEach(scheduler::passed);
+          passes.forEach(open::passed);
           batchStep = this::poll;
         };
   }
@@ -237,12 +335,12 @@ final class SimulatedMember {
     Batch.Commit from = assigned.get(partition);
     List<Logged> records =
         world.log.between(partition, from.offset(), from.offset() + 2 + world.random.nextInt(8));
-    if (records.isEmpty() || !scheduler.wantsRecords(partition)) {
+    if (records.isEmpty() || !open.wantsRecords(partition, scheduler.hasFreeThread())) {
       batchStep = this::commit;
       return;
     }
-    scheduler.beginLookup(assigned.size());
-    Standing standing = scheduler.standings().get(partition);
+    beginLookup();
+    Standing standing = open.standings().get(partition);
     long first = records.get(0).offset();
     long end = records.get(records.size() - 1).offset() + 1;
     Range row = database.progress(partition);
@@ -250,78 +348,81 @@ final class SimulatedMember {
     if (standing == null && !isInterrupted) {
       database.tables.progress.put(partition, new Range(first, first));
     }
-    Range interrupted =
-        isInterrupted && !world.has(SchedulerDefect.RUNS_INTERRUPTED_RECORDS_AHEAD)
-            ? row
-            : PartitionWindow.NO_INTERRUPTION;
-    database.mark(
-        partition, Math.max(end, standing == null ? interrupted.end() : standing.interruptedTo()));
+    long crashedTo =
+        isInterrupted && !world.has(SchedulerDefect.OVERLOOKS_A_FIRST_CRASH) ? row.end() : 0;
+    database.mark(partition, Math.max(end, standing == null ? crashedTo : standing.crashedTo()));
     database.keep();
     List<Arrival<Logged>> arrivals = records.stream().map(this::arrivalOf).toList();
     batchStep =
         () -> {
           if (standing == null) {
-            scheduler.open(partition, first, Math.min(first, from.checkpoint()), interrupted);
+            open.open(partition, first, Math.min(first, from.checkpoint()), crashedTo);
           }
           add(partition, arrivals, end);
           batchStep = this::commit;
         };
   }
 
+  private void beginLookup() {
+    open.beginLookup(assigned.size());
+    wasMemoryUsedUp = isMemoryUsedUp();
+  }
+
   private Arrival<Logged> arrivalOf(Logged record) {
     boolean hasOwnKey = world.has(SchedulerDefect.RUNS_THE_RECORDS_OF_A_KEY_TOGETHER);
+    RecordHistory history = database.historyOf(record);
     return new Arrival<>(
         record.offset(),
         hasOwnKey ? "" + record.offset() : record.event().key(),
         record.event().bytes(),
-        database.tables.parked.contains(record) || database.isKeyParkedBefore(record),
+        database.tables.parked.contains(record)
+            || database.isKeyParkedBefore(record)
+            || history.needsTurn(ATTEMPTS),
+        world.has(SchedulerDefect.OVERLOOKS_A_SECOND_CRASH) ? 0 : history.crashes(),
         record);
   }
 
   private void add(TopicPartition partition, List<Arrival<Logged>> arrivals, long end) {
     if (world.has(SchedulerDefect.MISSES_A_DEAD_LETTER_DURING_THE_LOOKUP)) {
-      scheduler.beginLookup(assigned.size());
+      beginLookup();
     }
-    long position = scheduler.add(partition, arrivals, end);
+    long position = open.add(partition, arrivals, end);
     assigned.put(partition, new Batch.Commit(position, assigned.get(partition).checkpoint()));
-    if (position > arrivals.get(0).offset()) {
-      requireWithinShare(partition, position);
+    if (!wasMemoryUsedUp) {
+      require(position == end, "A poll of %s is cut within the limit of memory", partition);
+    } else if (position > arrivals.get(0).offset()) {
+      requireWithinReserve(partition);
     }
   }
 
-  /** The last record may begin within the share, and end beyond it. */
-  private void requireWithinShare(TopicPartition partition, long position) {
-    List<Logged> inMemory =
-        world.log.between(partition, scheduler.standings().get(partition).committable(), position);
+  /** The last record may begin within the reserve, and end beyond it. */
+  private void requireWithinReserve(TopicPartition partition) {
+    List<Logged> inMemory = inMemory(partition, open.standings().get(partition));
     List<Logged> butLast = inMemory.subList(0, inMemory.size() - 1);
-    long bytes = butLast.stream().mapToLong(record -> record.event().bytes()).sum();
     require(
-        butLast.size() * assigned.size() < world.limit.records()
-            && bytes * assigned.size() < world.limit.bytes(),
-        "%d records of %s are in memory",
+        butLast.size() * assigned.size() * 10 <= world.limit.records()
+            && bytesOf(butLast) * assigned.size() * 10 <= world.limit.bytes(),
+        "%d records of %s are in memory beyond the limit",
         inMemory.size(),
         partition);
-    int ofOthers = 0;
-    for (var other : scheduler.standings().entrySet()) {
-      KeyScheduler.Standing standing = other.getValue();
-      ofOthers +=
-          other.getKey().equals(partition)
-              ? 0
-              : world
-                  .log
-                  .between(other.getKey(), standing.committable(), standing.position())
-                  .size();
-    }
-    boolean isWithinReserve = butLast.size() * assigned.size() * 10 <= world.limit.records();
-    require(
-        isWithinReserve || ofOthers + butLast.size() < world.limit.records(),
-        "%d records of all partitions are in memory",
-        ofOthers + inMemory.size());
+  }
+
+  private boolean isMemoryUsedUp() {
+    List<Logged> all = new ArrayList<>();
+    open.standings().forEach((partition, standing) -> all.addAll(inMemory(partition, standing)));
+    return all.size() >= world.limit.records() || bytesOf(all) >= world.limit.bytes();
+  }
+
+  private List<Logged> inMemory(TopicPartition partition, Standing standing) {
+    return world.log.between(partition, standing.committable(), standing.position());
+  }
+
+  private static long bytesOf(List<Logged> records) {
+    return records.stream().mapToLong(record -> record.event().bytes()).sum();
   }
 
   private void report() {
-    scheduler
-        .standings()
+    open.standings()
         .forEach(
             (partition, standing) ->
                 assigned.put(
@@ -330,8 +431,7 @@ final class SimulatedMember {
 
   private void commit() {
     boolean commitsPosition = world.has(SchedulerDefect.COMMITS_WHAT_IT_HAS_ONLY_READ);
-    scheduler
-        .standings()
+    open.standings()
         .forEach(
             (partition, standing) ->
                 world.commit(
@@ -344,14 +444,14 @@ final class SimulatedMember {
 
   private void readAgain() {
     commit();
-    Map<TopicPartition, Standing> standings = scheduler.standings();
+    Map<TopicPartition, Standing> standings = open.standings();
     lanes.forEach(lane -> lane.isStopped = true);
-    scheduler.close(standings.keySet());
+    open.close(standings.keySet());
     isRestored = false;
     standings.forEach(
         (partition, standing) -> {
           assigned.put(partition, new Batch.Commit(standing.committable(), standing.checkpoint()));
-          database.mark(partition, standing.countedTo());
+          database.mark(partition, standing.crashedTo());
         });
   }
 
@@ -362,12 +462,13 @@ final class SimulatedMember {
    *     beside the new owner
    */
   void revoke(TopicPartition partition, boolean isOrderly) {
-    scheduler.drain(List.of(partition));
+    open.drain(List.of(partition));
     endBatch();
     if (isOrderly) {
       for (Running lane : List.copyOf(lanes)) {
         while (lanes.contains(lane)
             && lane.task.partition().equals(partition)
+            && !lane.hangs()
             && world.isAlive(this)) {
           advance(lane);
         }
@@ -376,13 +477,13 @@ final class SimulatedMember {
         return;
       }
       commit();
-      Standing standing = scheduler.standings().get(partition);
+      Standing standing = open.standings().get(partition);
       if (standing != null) {
-        database.mark(partition, standing.countedTo());
+        database.mark(partition, standing.crashedTo());
       }
     }
     lanes.forEach(lane -> lane.isStopped |= lane.task.partition().equals(partition));
-    scheduler.revoke(List.of(partition));
+    open.revoke(List.of(partition));
     assigned.remove(partition);
   }
 }
