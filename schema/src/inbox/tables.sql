@@ -96,7 +96,8 @@ COMMENT ON COLUMN inbox_attempt.error IS
 --
 -- - message_key is the key of the Kafka record. If the consumer is configured to keep the order of each key, later records
 --   with the same key become dead letters too, with the reason "waits".
--- - message_id is the record's event ID, or NULL if that ID is missing or is not a UUID.
+-- - message_id is the record's event ID, or NULL if that ID is missing or is not a UUID. With the reason "reused_id", it is
+--   derived from the event ID, the key and the event type.
 -- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
 -- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
 --   attempt, and to NULL afterwards.
@@ -116,7 +117,7 @@ CREATE TABLE inbox_parked (
 
   CONSTRAINT inbox_parked_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
   CONSTRAINT inbox_parked_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
-  CONSTRAINT inbox_parked_reason CHECK (reason IN ('failed', 'process_ended', 'unreadable', 'waits')),
+  CONSTRAINT inbox_parked_reason CHECK (reason IN ('failed', 'process_ended', 'unreadable', 'waits', 'reused_id')),
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
@@ -134,7 +135,7 @@ COMMENT ON COLUMN inbox_parked.message_key IS
   'The record key, if it is text. Later records of the key wait if the consumer is configured to keep their order.';
 COMMENT ON COLUMN inbox_parked.message_id IS 'Its id, if it has a valid one.';
 COMMENT ON COLUMN inbox_parked.reason IS
-  'failed (every attempt failed), process_ended (the process crashed during the last attempt), unreadable (no valid ID, or not text) or waits (an earlier record of its key is a dead letter).';
+  'failed (every attempt failed), process_ended (the process crashed during the last attempt), unreadable (no valid ID, or not text), waits (an earlier record of its key is a dead letter) or reused_id (a record with another key or event type has the same event ID).';
 COMMENT ON COLUMN inbox_parked.error IS
   'Why the last attempt failed, or what is unreadable. It contains no record data.';
 COMMENT ON COLUMN inbox_parked.key_hash IS 'A hash of the key for the index, whose entries have a size limit.';
