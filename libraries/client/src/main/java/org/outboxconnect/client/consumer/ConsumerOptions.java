@@ -11,6 +11,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.internal.FailureSettings;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.consumer.internal.RecordReader;
 import org.outboxconnect.client.consumer.internal.SafeListener;
@@ -68,11 +69,13 @@ final class ConsumerOptions {
         schema == null ? Inbox.forConsumer(inbox) : Inbox.forConsumer(inbox).inSchema(schema),
         schema == null ? InboxSchema.SEARCH_PATH : InboxSchema.named(schema),
         new RecordReader(idSources, identifyBy, idFunction, Inbox.forConsumer(inbox)),
+        new IdOwners(),
         payloads,
         clients,
         topics,
         transactions == null ? new DataSourceRunner(given(dataSource, "dataSource")) : transactions,
         given(handler, "handler").apply(tracing),
+        handlesBatches,
         filter,
         context,
         new FailureSettings(

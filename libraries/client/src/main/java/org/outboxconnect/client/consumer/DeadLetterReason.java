@@ -16,5 +16,11 @@ public enum DeadLetterReason {
    * An earlier record with the same key was dead-lettered, and the policy is {@link
    * KeyPolicy#WAIT}.
    */
-  WAITS
+  WAITS,
+
+  /**
+   * The record has the event ID of a record with another key or event type. A redrive applies it
+   * once, under an identity that includes its key and type.
+   */
+  REUSED_ID
 }

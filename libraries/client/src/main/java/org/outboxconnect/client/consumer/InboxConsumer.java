@@ -48,8 +48,8 @@ import org.outboxconnect.contract.internal.Backoff;
  *   <li>If Kafka deletes records that the consumer has not read, their partition waits until an
  *       operator resets the group's offset, whatever {@code auto.offset.reset} says.
  *   <li>If the process crashes while records are in flight, the consumer that takes over the
- *       partition processes those records one at a time. Another crash can then be attributed to
- *       one record.
+ *       partition processes them as usual. Only records that are in flight during a second crash
+ *       then run one at a time, so that another crash can be attributed to one record.
  * </ul>
  */
 public final class InboxConsumer implements AutoCloseable {
@@ -84,9 +84,9 @@ public final class InboxConsumer implements AutoCloseable {
   }
 
   /**
-   * Lets the open transaction finish, commits its offsets and leaves the group. Returns when {@link
-   * #run} has ended, or after a minute. A handler that takes too long is interrupted and its
-   * statement is cancelled; that does not count as an attempt.
+   * Lets the handler's running call finish, commits the calls that have run and their offsets, and
+   * leaves the group. Returns when {@link #run} has ended, or after a minute. A handler that takes
+   * too long is interrupted and its statement is cancelled; that does not count as an attempt.
    *
    * <p>Any thread may call this method, also more than once. A call from a handler or listener
    * returns without waiting for the consumer to stop.

@@ -81,6 +81,9 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** Deletes the inbox row of a message. */
   void forget(InboxSchema schema, String consumer, UUID message) throws SQLException;
 
+  /** Whether the connection's role may delete inbox rows. */
+  boolean mayForget(InboxSchema schema) throws SQLException;
+
   /** Returns the database's current time minus the given duration. */
   OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException;
 

@@ -68,6 +68,12 @@ public record PostgresBackend(Connection connection) implements Backend {
         message);
   }
 
+  @Override
+  public boolean mayForget(InboxSchema schema) throws SQLException {
+    String sql = schema.qualify("SELECT pg_catalog.has_table_privilege('inbox', 'DELETE')");
+    return Queries.one(connection, sql, row -> row.getBoolean(1));
+  }
+
   /**
    * Returns the database's current time minus the duration. The duration is subtracted as seconds
    * rather than days, because a day may have 23 hours in the session's time zone.

@@ -129,6 +129,14 @@ public final class RecordIds {
     return MessageIds.of("key " + topic, key);
   }
 
+  /** Derives the identity of a record that has the same ID as a record of another key or type. */
+  public static UUID ofKeyAndType(UUID id, byte @Nullable [] key, @Nullable String type) {
+    String keyText = key == null ? "none" : HexFormat.of().formatHex(key);
+    return withTime(
+        id.getMostSignificantBits() >>> BITS_AFTER_TIME,
+        MessageIds.of("reused " + id, type == null ? keyText : keyText + " " + type));
+  }
+
   private static UUID withTime(long millis, UUID hash) {
     return new UUID(
         millis << BITS_AFTER_TIME | (hash.getMostSignificantBits() & 0xFFFF),

@@ -51,6 +51,12 @@ public record StandardBackend(Sql sql) implements Backend {
         message);
   }
 
+  /** Always true, because the inbox needs that privilege on these databases anyway. */
+  @Override
+  public boolean mayForget(InboxSchema schema) {
+    return true;
+  }
+
   @Override
   public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
     return Sql.instant(sql.now(schema.table())).minus(time).atOffset(ZoneOffset.UTC);

@@ -25,7 +25,7 @@ class CrashIT {
 
   /** The first crash blames nobody, because several records were in flight. */
   @ParameterizedTest
-  @CsvSource({"BATCH, 20, 3", "RECORD, 20, 3", "PARALLEL, 20, 3"})
+  @CsvSource({"BATCH, 20, 4", "RECORD, 20, 4", "PARALLEL, 20, 4"})
   void should_set_the_record_aside_when_it_has_ended_the_process_often_enough(
       String mode, int others, int expectedEnds) {
     IntStream.range(0, others / 2).forEach(i -> scene.send("key-" + i, "" + i));

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -254,6 +255,9 @@ final class Scene implements AutoCloseable {
           .members()
           .size();
     } catch (Exception e) {
+      if (e.getCause() instanceof GroupIdNotFoundException) {
+        return 0;
+      }
       throw new AssertionError(e);
     }
   }

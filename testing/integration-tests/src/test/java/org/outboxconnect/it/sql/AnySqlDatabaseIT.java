@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -25,6 +27,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +46,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.consumer.DeadLetters;
 import org.outboxconnect.client.consumer.InboxConsumer;
+import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.consumer.RedriveResult;
@@ -494,6 +501,50 @@ abstract class AnySqlDatabaseIT {
 
     assertThat(database.texts("SELECT reason FROM inbox_parked")).containsExactly("process_ended");
     assertThat(database.texts("SELECT topic FROM inbox_attempt")).isEmpty();
+  }
+
+  @Test
+  @Tag("extended")
+  void should_redrive_a_reused_id_once_and_commit_slow_calls_early() throws Exception {
+    createTopics();
+    String id = UUID.randomUUID().toString();
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", TestDatabase.broker().bootstrapServers());
+    try (Producer<String, String> producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      for (String key : List.of("a", "b", "c", "d", "e", "f")) {
+        var record = new ProducerRecord<>(type + ".events", key, key);
+        String own = key.equals("a") || key.equals("f") ? id : UUID.randomUUID().toString();
+        record.headers().add("id", own.getBytes(StandardCharsets.UTF_8));
+        producer.send(record).get();
+      }
+    }
+    List<Integer> calls = new CopyOnWriteArrayList<>();
+    InboxConsumer.Builder builder =
+        consumer()
+            .listener(
+                new InboxListener() {
+                  @Override
+                  public void applied(int firstTime, int duplicates, Duration took) {
+                    calls.add(firstTime);
+                  }
+                })
+            .handler(
+                (connection, message) -> {
+                  TestDatabase.effect(connection, message.value());
+                  Thread.sleep(message.value().equals("b") ? 200 : 0); // a slow remote call
+                });
+    try (AutoCloseable consumer = start(builder)) {
+      awaitSettled(5, 1);
+    }
+    assertThat(calls).startsWith(1, 1);
+    assertThat(database.admin.inbox().deadLetters(type, null).list(5))
+        .extracting(letter -> letter.reason())
+        .containsExactly("reused_id");
+
+    assertThat(DeadLetters.redrive(consumer()).applied()).isOne();
+
+    assertThat(database.effects()).containsExactly("a", "b", "c", "d", "e", "f");
   }
 
   @Test

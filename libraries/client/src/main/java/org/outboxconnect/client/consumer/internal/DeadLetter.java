@@ -27,6 +27,18 @@ public record DeadLetter(
     return new DeadLetter(record, DeadLetterReason.UNREADABLE, problem, 0);
   }
 
+  /**
+   * Creates the dead letter of a record that reuses an event ID. Its row must not have that ID,
+   * because pruning deletes the dead letters whose ID is in the inbox.
+   */
+  public static DeadLetter reusedId(Received.WithMessage record) {
+    return new DeadLetter(
+        record.identifiedByKeyAndType(),
+        DeadLetterReason.REUSED_ID,
+        "a record with another key or event type has the same event ID. [Hint: redrive it, and give such records their own IDs with idFunction(…), in Spring Boot an IdFunction bean]",
+        0);
+  }
+
   /** The value of header {@code inbox.dead.reason} and column {@code inbox_parked.reason}. */
   public String reasonText() {
     return reason.name().toLowerCase(Locale.ROOT);

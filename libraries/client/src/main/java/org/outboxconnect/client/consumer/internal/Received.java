@@ -6,6 +6,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.client.internal.RecordIds;
 
 /**
  * A polled Kafka record, together with the {@link InboxMessage} that was decoded from it, or with
@@ -51,6 +52,16 @@ public sealed interface Received {
     return null;
   }
 
+  /** Where the ID that the inbox records comes from. */
+  enum IdKind {
+    /** The record's event ID or position, which no record of another key or type should have. */
+    OF_EVENT,
+    /** The application's ID function, which alone decides which records are the same. */
+    CHOSEN,
+    /** A reused event ID together with the record's key and event type. */
+    WITH_KEY_AND_TYPE
+  }
+
   /**
    * A record that a handler can process.
    *
@@ -72,8 +83,28 @@ public sealed interface Received {
       InboxMessage message,
       UUID inboxId,
       @Nullable UUID formerMessageId,
-      @Nullable UUID truncatedId)
+      @Nullable UUID truncatedId,
+      IdKind idKind)
       implements Received {
+
+    /**
+     * Returns this record with the identity that it has as a dead letter with a reused ID. If the
+     * application has set an ID function since then, the record keeps that function's ID.
+     */
+    public WithMessage identifiedByKeyAndType() {
+      UUID former = withKeyAndType(formerMessageId == null ? inboxId : formerMessageId);
+      return switch (idKind) {
+        case OF_EVENT ->
+            new WithMessage(
+                raw, message, withKeyAndType(inboxId), former, null, IdKind.WITH_KEY_AND_TYPE);
+        case CHOSEN -> new WithMessage(raw, message, inboxId, former, truncatedId, idKind);
+        case WITH_KEY_AND_TYPE -> this;
+      };
+    }
+
+    private UUID withKeyAndType(UUID id) {
+      return RecordIds.ofKeyAndType(id, raw.key(), message.eventType());
+    }
 
     @Override
     public RecordPosition position() {

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.zip.CRC32C;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -20,7 +19,6 @@ import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.internal.RecordIds;
-import org.outboxconnect.client.internal.ReusedIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
@@ -35,9 +33,6 @@ public final class RecordReader {
   private final IdentifyBy identifyBy;
   private final IdFunction idFunction;
   private final Inbox inbox;
-  private final ReusedIds reused =
-      new ReusedIds(
-          "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
   /**
    * Creates a reader.
@@ -81,9 +76,7 @@ public final class RecordReader {
           (hasHeader ? "header id is not a UUID" : "header id is missing") + NO_ID_HINT);
     }
     UUID id = chosen == null ? identity(raw, message) : RecordIds.ofKey(raw.topic(), chosen);
-    if (chosen == null) {
-      reused.note(id, checksum(raw), raw.topic(), raw.partition(), raw.offset());
-    }
+    Received.IdKind kind = chosen == null ? Received.IdKind.OF_EVENT : Received.IdKind.CHOSEN;
     UUID inboxId = inbox.idFor(id, message.headers());
     UUID usual = eventId == null ? null : inbox.idFor(eventId, message.headers());
     boolean wasUnreadable =
@@ -92,10 +85,10 @@ public final class RecordReader {
     UUID truncated = truncatedIdentity(raw, eventId, chosen);
     if (truncated != null) {
       UUID former = inbox.idFor(truncated, message.headers());
-      return new Received.WithMessage(raw, message, inboxId, former, former);
+      return new Received.WithMessage(raw, message, inboxId, former, former, kind);
     }
     return new Received.WithMessage(
-        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null);
+        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null, kind);
   }
 
   /**
@@ -197,14 +190,6 @@ public final class RecordReader {
     boolean isProduced =
         all.lastIndexOf(eventId) > all.lastIndexOf(id) && RecordIds.uuid(eventId) != null;
     return isProduced && (RecordIds.uuid(id) != null || id.value() == null) ? eventId : id;
-  }
-
-  private static int checksum(ConsumerRecord<byte[], byte[]> raw) {
-    CRC32C checksum = new CRC32C();
-    if (raw.value() != null) {
-      checksum.update(raw.value());
-    }
-    return 31 * (int) checksum.getValue() + Arrays.hashCode(raw.key());
   }
 
   private static Map<String, String> texts(Headers headers) {

@@ -18,6 +18,7 @@ import org.outboxconnect.contract.internal.Backoff;
 /**
  * The validated settings of a consumer.
  *
+ * @param handlesBatches whether one call of the application's handler takes several records
  * @param sizesTransactions whether the records of a poll are divided into transactions that each
  *     take about 100 ms
  * @param parallelKeys the maximum number of record keys whose records are handled at the same time;
@@ -28,11 +29,13 @@ public record Settings(
     Inbox inbox,
     InboxSchema schema,
     RecordReader reader,
+    IdOwners owners,
     StoredPayloads payloads,
     KafkaSettings kafka,
     List<String> topics,
     TransactionRunner transactions,
     Handler handler,
+    boolean handlesBatches,
     Predicate<InboxMessage> filter,
     @Nullable MessageContext context,
     FailureSettings failures,

@@ -80,7 +80,8 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
             message.id(), message.position(), message.keyBytes(), fetch(reference), headers),
         record.inboxId(),
         record.formerMessageId(),
-        record.truncatedId());
+        record.truncatedId(),
+        record.idKind());
   }
 
   private static @Nullable String referenceIn(InboxMessage message) {

@@ -112,6 +112,8 @@ class RecordReaderTest {
     assertThat(RecordIds.ofPosition("orders", 2, 42, 0x0198f1c79a3eL))
         .hasToString("0198f1c7-9a3e-38e2-8dc1-03f3865b0fa1");
     assertThat(RecordIds.ofKey("orders", "42")).hasToString("d1af2e48-efa5-3647-b013-799dbd9fdc99");
+    assertThat(RecordIds.ofKeyAndType(UUID.fromString(ID), "a".getBytes(UTF_8), "Placed"))
+        .hasToString("0198f1c7-9a3e-3bd2-bbea-7b0f3f477ca5");
   }
 
   private static String problem(ConsumerRecord<byte[], byte[]> record, String id) {

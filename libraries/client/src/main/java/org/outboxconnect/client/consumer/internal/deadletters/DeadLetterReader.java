@@ -17,6 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.outboxconnect.client.consumer.DeadLetterReason;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -76,9 +77,17 @@ public final class DeadLetterReader {
         consumer.endOffsets(partitions).forEach((each, end) -> ends.merge(each, end, Math::min));
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {
-        original(settings.name(), record).map(settings.reader()::read).ifPresent(action);
+        original(settings.name(), record).map(raw -> decode(settings, raw)).ifPresent(action);
       }
     }
+  }
+
+  private static Received decode(Settings settings, ConsumerRecord<byte[], byte[]> raw) {
+    Received record = settings.reader().read(raw);
+    return record instanceof Received.WithMessage readable
+            && DeadLetterReason.REUSED_ID.name().equalsIgnoreCase(header(raw, "reason"))
+        ? readable.identifiedByKeyAndType()
+        : record;
   }
 
   /**

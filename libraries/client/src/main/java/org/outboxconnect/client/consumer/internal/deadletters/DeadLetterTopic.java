@@ -30,7 +30,7 @@ import org.outboxconnect.client.internal.RecordIds;
 
 /**
  * Sends dead letters to the consumer's dead-letter topic. The Kafka producer is created on first
- * use. Not thread-safe.
+ * use. Thread-safe.
  */
 public final class DeadLetterTopic implements AutoCloseable {
 
@@ -134,7 +134,7 @@ public final class DeadLetterTopic implements AutoCloseable {
     headers.add(PREFIX + name, text.getBytes(UTF_8));
   }
 
-  private Producer<byte[], byte[]> producer() {
+  private synchronized Producer<byte[], byte[]> producer() {
     if (producer == null) {
       producer =
           new KafkaProducer<>(
@@ -144,7 +144,7 @@ public final class DeadLetterTopic implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     if (producer != null) {
       producer.close(CLOSE_TIMEOUT);
     }

@@ -1,9 +1,10 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
+import static org.outboxconnect.client.consumer.internal.processing.Marks.ends;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,9 +24,10 @@ import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Cou
 import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.Applied;
 
 /**
- * Processes the records of a poll together, or individually after a failure or a crash. Before the
- * handler runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that
- * is still there at the next start shows which records were being processed during a crash.
+ * Processes the records of a poll together, or individually after a failure. Before the handler
+ * runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that is
+ * still there at the next start shows which records were being processed during a crash; see {@link
+ * Recovery}.
  *
  * <p>If a record fails and has to wait for a retry, the record is <em>postponed</em>: its partition
  * is paused, while the other partitions continue. After the pause, the record is polled again as
@@ -50,14 +52,17 @@ final class BatchProcessor implements Processor {
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final Pauses pauses;
+  private final Marks marks;
   private final RecordTransactions transactions;
   private final RecordProcessor processor;
   private final TransactionSize size = new TransactionSize();
   private final RequestedRetries retries;
+  private Recovery recovery = Recovery.NONE;
 
   BatchProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic, Stop stop) {
     this.settings = shared.settings();
     this.pauses = shared.pauses();
+    this.marks = new Marks(database, pauses);
     this.database = database;
     this.topic = topic;
     this.stop = stop;
@@ -95,6 +100,7 @@ final class BatchProcessor implements Processor {
                 .map(own -> own.get(0))
                 .filter(first -> pauses.resume(first) && !begun.parked().contains(first))
                 .toList();
+    recovery = new Recovery(begun.previous(), begun.records(), ends(resumed).keySet());
     List<Received> records = retry(begun, resumed);
     if (records.isEmpty()) {
       return;
@@ -111,11 +117,22 @@ final class BatchProcessor implements Processor {
               .toList(),
           stop);
     }
-    Set<TopicPartition> retried = ends(resumed).keySet();
-    if (begun.previous().stream()
-        .anyMatch(row -> row.interrupted() && !retried.contains(row.partition()))) {
-      processIndividually(begun, records, Counting.BEFORE_ATTEMPT);
-    } else if (settings.transactionPer() == TransactionPer.RECORD) {
+    if (!recovery.isNeeded()) {
+      processAsUsual(begun, records);
+      return;
+    }
+    for (List<Received> run : recovery.runs(records)) {
+      List<Received> left = remaining(begun, run);
+      if (recovery.isSuspect(run.get(0))) {
+        processIndividually(begun, left, Counting.BEFORE_ATTEMPT);
+      } else if (!left.isEmpty()) {
+        processAsUsual(begun, left);
+      }
+    }
+  }
+
+  private void processAsUsual(Begun begun, List<Received> records) {
+    if (settings.transactionPer() == TransactionPer.RECORD) {
       processIndividually(begun, records, Counting.ON_FAILURE);
     } else if (settings.sizesTransactions()) {
       processInParts(begun, records);
@@ -136,6 +153,8 @@ final class BatchProcessor implements Processor {
       } catch (Regroup.TooLarge tooLarge) {
         // The transaction had too many records and was rolled back. The next iteration tries again
         // with fewer.
+      } catch (Regroup.OutOfTime outOfTime) {
+        size.limitTo(outOfTime.finishedRecords);
       } catch (Regroup.Conflicted conflicted) {
         processSeparated(begun, remaining(begun, rest));
         return;
@@ -176,7 +195,7 @@ final class BatchProcessor implements Processor {
     for (Received record : resumed) {
       if (processOne(begun, record, Counting.BEFORE_ATTEMPT)) {
         rest.remove(record);
-        cancel(Set.of(record.partition()));
+        marks.cancel(Set.of(record.partition()));
       } else {
         rest.removeIf(later -> later.partition().equals(record.partition()));
       }
@@ -191,10 +210,9 @@ final class BatchProcessor implements Processor {
         .values();
   }
 
-  private static Map<TopicPartition, Long> ends(List<Received> records) {
-    Map<TopicPartition, Long> ends = new HashMap<>();
-    records.forEach(record -> ends.put(record.partition(), record.raw().offset() + 1));
-    return ends;
+  /** Returns the records that precede {@code first}, or all of them if that is null. */
+  private static <T extends Received> List<T> before(@Nullable Received first, List<T> records) {
+    return first == null ? records : records.subList(0, records.indexOf(first));
   }
 
   /**
@@ -206,21 +224,8 @@ final class BatchProcessor implements Processor {
     try {
       processIndividually(begun, records, Counting.ON_FAILURE);
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(begun.batch().ranges().keySet());
+      marks.cancel(begun.batch().ranges().keySet());
       throw notACrash;
-    }
-  }
-
-  /**
-   * Removes the in-flight marks of these partitions. A partition whose record is waiting for its
-   * next attempt keeps its mark, so that the partition's next owner continues the count of
-   * attempts.
-   */
-  private void cancel(Set<TopicPartition> partitions) {
-    Set<TopicPartition> idle = new HashSet<>(partitions);
-    idle.removeIf(pauses::hasAttempts);
-    if (!idle.isEmpty()) {
-      database.execute(tables -> tables.progress().cancel(idle));
     }
   }
 
@@ -233,18 +238,29 @@ final class BatchProcessor implements Processor {
     List<Received.WithMessage> selected = processor.select(records, begun.parked());
     Map<TopicPartition, Long> ends = ends(records);
     try {
-      Applied applied = applyWhenReleased(begun.batch(), selected, finish(begun.batch(), ends));
-      size.committed(selected.size(), applied.calls(), applied.handlerTime());
-      begun.batch().finished(ends);
+      marks.narrowTo(recovery.toMark(records));
+      Applied applied =
+          applyWhenReleased(
+              begun.batch(),
+              selected,
+              (tables, left) ->
+                  Marks.finish(begun.batch(), recovery, ends(before(left, records))).on(tables));
+      size.committed(
+          before(applied.firstLeft(), selected).size(), applied.calls(), applied.handlerTime());
+      begun.batch().finished(ends(before(applied.firstLeft(), records)));
+      if (applied.firstLeft() != null) {
+        // Unless a stop has ended the transaction, processInParts continues with the rest.
+        stop.check();
+      }
     } catch (Regroup regroup) {
       // The caller retries the records in smaller groups, so they keep their in-flight marks.
       throw regroup;
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(begun.batch().ranges().keySet());
+      marks.cancel(begun.batch().ranges().keySet());
       throw notACrash;
     } catch (HandlerFailure failure) {
       if (selected.size() == 1
-          && failure.unreadable().isEmpty()
+          && failure.isAttempt()
           && !processor.mustWait(selected.get(0), failure)) {
         settle(begun, selected.get(0), failure, Counting.BEFORE_ATTEMPT, ends);
       } else if (ends.size() > 1 && selected.size() > 1) {
@@ -262,7 +278,7 @@ final class BatchProcessor implements Processor {
    * waits outside a transaction and starts again.
    */
   private Applied applyWhenReleased(
-      Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
+      Batch batch, List<Received.WithMessage> records, RecordTransactions.Finish finish)
       throws HandlerFailure {
     RecordTransactions.Guard beforeHandler =
         (connection, newRecords) -> {
@@ -272,7 +288,6 @@ final class BatchProcessor implements Processor {
           if (!batch.awaitRelease(MAX_IDLE_IN_TRANSACTION)) {
             throw new NotReleased();
           }
-          stop.check();
         };
     try {
       stop.check();
@@ -299,6 +314,7 @@ final class BatchProcessor implements Processor {
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
+    marks.narrowTo(recovery.toMark(List.of(record)));
     // If this record was the only one in flight during a crash, it may have caused the crash. So
     // count the crash as a failed attempt of this record. Do not do so with TransactionPer.RECORD.
     // In that mode, the records of a batch commit one by one, so it is normal for the batch's last
@@ -326,17 +342,17 @@ final class BatchProcessor implements Processor {
       Map<TopicPartition, Long> ends) {
     begun.batch().awaitRelease();
     try {
-      processor.process(record, earlier, counting, begun.parked(), finish(begun.batch(), ends));
+      processor.process(
+          record, earlier, counting, begun.parked(), Marks.finish(begun.batch(), recovery, ends));
     } catch (Pauses.Postponed postponed) {
-      cancel(ends.keySet());
+      marks.cancel(ends.keySet());
+      if (pauses.hasAttempts(record.partition())) {
+        marks.narrowTo(List.of(record));
+      }
       return false;
     }
     begun.batch().finished(ends);
     return true;
-  }
-
-  private ConsumerDatabase.Write finish(Batch batch, Map<TopicPartition, Long> ends) {
-    return tables -> tables.progress().finish(ends, batch::checkpoint);
   }
 
   private static final class NotReleased extends Stopped {

@@ -88,6 +88,11 @@ final class ConsumerDatabase {
     return clock;
   }
 
+  /** The flag that asks this object's transactions to end. */
+  Stop stop() {
+    return stop;
+  }
+
   /**
    * Statements without a result. They may run several times, because a transaction that fails is
    * retried.
@@ -110,11 +115,16 @@ final class ConsumerDatabase {
    * @throws InboxConsumerException if anything else failed, and the failure is not transient
    * @throws Regroup.Conflicted if the purpose is {@link Purpose#DIVISIBLE_HANDLER}, and the
    *     transaction had a deadlock or serialization failure
-   * @throws Stopped if the transaction failed after a request to stop. That request may have caused
-   *     the failure by cancelling a statement
+   * @throws Stopped if a stop was requested before the pool supplied a connection, or if the
+   *     transaction failed after such a request, which may have cancelled a statement
    */
   <T> T withHandler(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
-    return retrying(work, purpose);
+    return retrying(
+        connection -> {
+          stop.check();
+          return work.on(connection);
+        },
+        purpose);
   }
 
   /**

@@ -2,6 +2,7 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -11,13 +12,16 @@ import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.InboxBatchHandler;
 import org.outboxconnect.client.UnreadablePayloadException;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.internal.ConsumedIds;
 import org.outboxconnect.client.internal.TruncatedIds;
 
 /** Records messages in the inbox and calls the handler for the new ones. */
-record Effects(Settings settings, Settings.Handler handler) {
+record Effects(Settings settings, Settings.Handler handler, Stop stop) {
 
   /**
    * A callback that runs after the message IDs have been inserted into the inbox, and before the
@@ -25,42 +29,41 @@ record Effects(Settings settings, Settings.Handler handler) {
    */
   @FunctionalInterface
   interface BeforeHandler {
-    BeforeHandler NOTHING = newRecords -> {};
+    BeforeHandler NOTHING = fresh -> {};
 
     /**
-     * Receives the number of new records that the handler is about to get. An implementation can
-     * throw {@link Stopped} to roll the transaction back before the handler is called.
+     * Receives the new records that the handler is about to get. An implementation can throw {@link
+     * Stopped} to roll the transaction back before the handler is called.
      */
-    void run(int newRecords) throws SQLException;
+    void run(List<Received.WithMessage> fresh) throws SQLException;
   }
 
   /**
-   * Inserts the message IDs into the inbox and calls the handler for the new messages, both in the
-   * open transaction. Returns the number of new messages.
+   * What {@link #apply} has done.
+   *
+   * @param calls how many records the handler was given
+   * @param finished how many records, from the first, are applied or duplicates. It is less than
+   *     their number if the {@link CallLimit} has ended the calls early
    */
-  int apply(Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler)
+  record Result(int calls, int finished, Duration handlerTime) {}
+
+  /**
+   * Inserts the message IDs into the inbox and calls the handler for the new messages, both in the
+   * open transaction. If the calls end early, the transaction keeps no ID of a remaining record.
+   *
+   * @throws Regroup.OutOfTime if the calls have ended early, and the transaction must roll back
+   */
+  Result apply(
+      Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
     if (records.isEmpty()) {
-      return 0;
+      return new Result(0, 0, Duration.ZERO);
     }
-    List<UUID> ids = idsOf(records);
-    List<Received.WithMessage> handled = new ArrayList<>();
-    InboxBatchHandler<Exception> handling =
-        (guarded, newIds) -> {
-          List<Received.WithMessage> fresh =
-              notAppliedEarlier(
-                  connection, newIds.size() == ids.size() ? records : withIds(records, newIds));
-          if (!fresh.isEmpty()) {
-            beforeHandler.run(fresh.size());
-            handled.addAll(fresh);
-            handle(guarded, withPayloads(guarded, fresh));
-          }
-        };
+    Run run = new Run(connection, records, beforeHandler);
     try {
-      settings.inbox().applyAll(connection, ids, handling);
-      return handled.size();
+      return run.apply();
     } catch (SQLException | AbortedTransactionException | EndedTransactionException e) {
-      if (!handled.isEmpty()) {
+      if (run.hasBegunCalls) {
         // The handler has already run, so the exception counts as a failure of the handler. The
         // handler may have swallowed an SQL error, or lost the connection.
         throw new HandlerFailure(e, connection);
@@ -70,6 +73,87 @@ record Effects(Settings settings, Settings.Handler handler) {
       throw e;
     } catch (Exception impossible) {
       throw new IllegalStateException(impossible);
+    } finally {
+      run.releaseUnappliedIds();
+    }
+  }
+
+  /** The state of one call of {@link Effects#apply}. */
+  private final class Run {
+    private final Connection connection;
+    private final List<Received.WithMessage> records;
+    private final BeforeHandler beforeHandler;
+    private List<UUID> newIds = List.of();
+    private List<Received.WithMessage> fresh = List.of();
+    private CallLimit.Next next = CallLimit.Next.CALL;
+    private Duration handlerTime = Duration.ZERO;
+    private boolean hasBegunCalls;
+    private int calls;
+    private int applied;
+
+    Run(Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler) {
+      this.connection = connection;
+      this.records = records;
+      this.beforeHandler = beforeHandler;
+    }
+
+    Result apply() throws Exception {
+      List<UUID> ids = idsOf(records);
+      InboxBatchHandler<Exception> handling =
+          (guarded, inserted) -> {
+            newIds = inserted;
+            fresh =
+                notAppliedEarlier(
+                    connection, newIds.size() == ids.size() ? records : withIds(records, newIds));
+            ReusedIdCheck.run(settings, connection, records, fresh);
+            if (!fresh.isEmpty()) {
+              beforeHandler.run(fresh);
+              stop.check();
+              call(guarded);
+            }
+          };
+      settings.inbox().applyAll(connection, ids, handling);
+      if (newIds.isEmpty()) {
+        ReusedIdCheck.run(settings, connection, records, List.of());
+      }
+      int finished = next == CallLimit.Next.CALL ? records.size() : endEarly();
+      applied = calls;
+      return new Result(calls, finished, handlerTime);
+    }
+
+    private void call(Connection guarded) throws SQLException, HandlerFailure {
+      hasBegunCalls = true;
+      List<Received.WithMessage> resolved = withPayloads(guarded, fresh);
+      ConsumedIds.set(resolved.stream().map(Received::raw).toList());
+      CallLimit limit = new CallLimit(settings, stop, connection);
+      int perCall = settings.handlesBatches() ? resolved.size() : 1;
+      long start = System.nanoTime();
+      while (calls < resolved.size() && next == CallLimit.Next.CALL) {
+        handle(guarded, resolved.subList(calls, calls + perCall));
+        calls += perCall;
+        handlerTime = Duration.ofNanos(System.nanoTime() - start);
+        if (calls < resolved.size()) {
+          next = limit.after(handlerTime);
+        }
+      }
+    }
+
+    /** Removes the IDs of the remaining records, and returns the number of the other records. */
+    private int endEarly() throws SQLException {
+      int finished = records.indexOf(fresh.get(calls));
+      if (next == CallLimit.Next.ROLL_BACK) {
+        throw new Regroup.OutOfTime(finished);
+      }
+      Set<UUID> unused = new HashSet<>(newIds);
+      idsOf(records.subList(0, finished)).forEach(unused::remove);
+      settings.inbox().remove(connection, List.copyOf(unused));
+      return finished;
+    }
+
+    void releaseUnappliedIds() {
+      for (Received.WithMessage record : fresh.subList(applied, fresh.size())) {
+        settings.owners().release(record, IdOwners.Claim.APPLIED);
+      }
     }
   }
 
@@ -80,13 +164,15 @@ record Effects(Settings settings, Settings.Handler handler) {
    *
    * <p>For a replayed record, the result contains the event's own ID too. The inbox lacks that ID
    * if the original record has not arrived yet. Recording the ID makes the inbox recognize the
-   * original record as a duplicate if it arrives after the replay.
+   * original record as a duplicate if it arrives after the replay. A reused event ID is never
+   * included, because it belongs to another record.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
     for (Received.WithMessage record : records) {
       ids.add(record.inboxId());
-      if (!record.inboxId().equals(record.message().id())) {
+      if (record.idKind() != Received.IdKind.WITH_KEY_AND_TYPE
+          && !record.inboxId().equals(record.message().id())) {
         ids.add(record.message().id());
       }
     }

@@ -18,8 +18,8 @@ import org.outboxconnect.client.consumer.internal.Settings;
  *
  * <p>A record's attempts are counted in the database only when the record runs in its turn, and
  * only then can the record become a dead letter. If a record fails while it runs ahead, this class
- * counts the failure in memory. It uses that count to decide whether the record may run ahead again
- * after a backoff, or has to wait for its turn.
+ * counts the failure in memory. From that count, {@link RetryPolicy} decides whether the record may
+ * run ahead again after a backoff, or has to wait for its turn.
  */
 final class FailuresAhead {
 
@@ -47,19 +47,12 @@ final class FailuresAhead {
    */
   Optional<Duration> backoff(Pending pending, HandlerFailure failure) {
     pending.failuresAhead++;
-    if (failure.unreadable().isPresent() || failure.isPartlyCommitted()) {
-      return Optional.empty();
-    }
     FailureAction action = outages.action(pending.readable(), failure);
     if (action == FailureAction.RETRY) {
       pending.attemptsAhead++;
     }
-    boolean retries =
-        action == FailureAction.WAIT
-            || (action == FailureAction.RETRY && pending.attemptsAhead < settings.attempts());
-    return retries
-        ? Optional.of(settings.backoff().after(pending.failuresAhead))
-        : Optional.empty();
+    return RetryPolicy.of(settings)
+        .backoffAfter(action, pending.attemptsAhead, pending.failuresAhead);
   }
 
   /** Logs a failure, unless another failure was logged within the last {@link #LOG_INTERVAL}. */

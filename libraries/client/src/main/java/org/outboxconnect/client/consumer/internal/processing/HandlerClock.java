@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
-import org.outboxconnect.client.internal.ConsumedIds;
 
 /**
  * Times the current call of the application's message handler, so that another thread can log a
@@ -56,7 +55,6 @@ final class HandlerClock {
 
   /** Calls the handler. A call that has timed out fails, whatever the handler does afterwards. */
   void handle(Connection connection, List<Received.WithMessage> records) throws Exception {
-    ConsumedIds.set(records.stream().map(Received::raw).toList());
     begin(records.get(0));
     try {
       settings.handler().handle(connection, records);

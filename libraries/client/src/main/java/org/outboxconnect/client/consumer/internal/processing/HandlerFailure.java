@@ -26,6 +26,8 @@ final class HandlerFailure extends Exception {
      * database is unusable.
      */
     BEFORE_HANDLER,
+    /** The handler was not called, because a record has the ID of another key or event type. */
+    REUSED_ID,
     HANDLER,
     /**
      * The failure occurred in the handler, after one of the handler's own SQL statements had
@@ -62,6 +64,15 @@ final class HandlerFailure extends Exception {
     this.connectionBroken = SqlStates.isConnectionLost(cause);
   }
 
+  static HandlerFailure reusedId() {
+    return new HandlerFailure(new ReusedEventIdException(), Phase.REUSED_ID);
+  }
+
+  /** Names the failure in the log, which omits the messages of exceptions. */
+  private static final class ReusedEventIdException extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+
   private static boolean isValid(Connection connection) {
     try {
       return connection.isValid(VALIDATION_SECONDS);
@@ -82,6 +93,23 @@ final class HandlerFailure extends Exception {
    */
   Optional<String> unreadable() {
     return Failures.unreadable(this);
+  }
+
+  boolean isReusedId() {
+    return phase == Phase.REUSED_ID;
+  }
+
+  /** Whether the record must not be retried, whatever the application's failure policy says. */
+  boolean isPermanent() {
+    return isReusedId() || isPartlyCommitted() || unreadable().isPresent();
+  }
+
+  /**
+   * Whether the failure counts as an attempt of a record that was alone in its transaction. An
+   * unreadable payload and a reused ID do not.
+   */
+  boolean isAttempt() {
+    return !isReusedId() && unreadable().isEmpty();
   }
 
   /** Whether the connection was lost, whatever the handler threw. */

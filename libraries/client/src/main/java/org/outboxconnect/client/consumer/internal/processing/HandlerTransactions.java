@@ -16,6 +16,7 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
@@ -42,7 +43,7 @@ final class HandlerTransactions {
   private final ConsumerDatabase database;
   private final Effects effects;
 
-  /** The records that the handler was given in the last transaction. */
+  /** The records whose IDs the open transaction has inserted for the handler. */
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
   /**
@@ -70,25 +71,28 @@ final class HandlerTransactions {
   HandlerTransactions(Settings settings, ConsumerDatabase database, Settings.Handler handler) {
     this.settings = settings;
     this.database = database;
-    this.effects =
-        new Effects(
-            settings,
-            (connection, records) -> {
-              handled.addAll(records);
-              database.traced(handler).handle(connection, records);
-            });
+    this.effects = new Effects(settings, database.traced(handler), database.stop());
   }
 
   /**
    * Inserts the messages' IDs into the inbox, and calls the handler for the new messages. Call this
    * method inside a {@link Body}; see {@link Effects#apply}.
    */
-  int apply(
+  Effects.Result apply(
       Connection connection,
       List<Received.WithMessage> records,
       Effects.BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
-    return effects.apply(connection, records, beforeHandler);
+    Effects.Result result =
+        effects.apply(
+            connection,
+            records,
+            fresh -> {
+              beforeHandler.run(fresh);
+              handled.addAll(fresh);
+            });
+    handled.subList(result.calls(), handled.size()).clear();
+    return result;
   }
 
   /**
@@ -141,13 +145,18 @@ final class HandlerTransactions {
   private <T> T commit(boolean isBatch, TransactionRunner.Work<T> work) throws HandlerFailure {
     AtomicReference<T> result = new AtomicReference<>();
     try {
-      return database.withHandler(
-          connection -> {
-            handled.clear();
-            result.set(work.on(connection));
-            return requireNonNull(result.get());
-          },
-          isBatch && settings.sizesTransactions() ? Purpose.DIVISIBLE_HANDLER : Purpose.HANDLER);
+      T committed =
+          database.withHandler(
+              connection -> {
+                releaseIds();
+                result.set(work.on(connection));
+                return requireNonNull(result.get());
+              },
+              isBatch && settings.sizesTransactions()
+                  ? Purpose.DIVISIBLE_HANDLER
+                  : Purpose.HANDLER);
+      handled.clear();
+      return committed;
     } catch (HandlerFailure failure) {
       if (handled.isEmpty()
           || !(failure.isAtCommit() || failure.hasEndedTransaction())
@@ -162,10 +171,17 @@ final class HandlerTransactions {
           "%s is applied and is not retried, but a callback after its commit has failed: %s"
               .formatted(handled.get(0).position(), Failures.locate(failure.reason())),
           settings.failures().loggable(failure.reason()));
+      handled.clear();
       return requireNonNull(result.get());
     } finally {
-      handled.clear();
+      releaseIds();
     }
+  }
+
+  /** Ends the ownership of the IDs that a failed transaction has inserted. */
+  private void releaseIds() {
+    handled.forEach(record -> settings.owners().release(record, IdOwners.Claim.APPLIED));
+    handled.clear();
   }
 
   private HandlerFailure notePartialCommit(Throwable reason, boolean isBatch) {

@@ -336,10 +336,10 @@ final class Lanes {
     return () -> {
       // If pending.failure is set, the record's turn counts that failure as an attempt, instead of
       // calling the handler. Set the field in two cases. The first is that the turn comes next. The
-      // second is that the handler has committed part of its transaction, because another call
-      // would repeat that part. In all other cases, let the turn call the handler again, because
-      // the cause of the failure may be gone by then.
-      if (isLowest || failure.isPartlyCommitted()) {
+      // second is that the record must not be retried, for example because another call would
+      // repeat a part that the handler has committed. In all other cases, let the turn call the
+      // handler again, because the cause of the failure may be gone by then.
+      if (isLowest || failure.isPermanent()) {
         pending.failure = failure;
       }
       if (backoff.isPresent()) {

@@ -54,9 +54,12 @@ final class Outages {
   /**
    * Returns the action that the application's failure policy chooses. WAIT is replaced by RETRY if
    * the outage has lasted for {@code maxWait}, or if an earlier outage of that length has already
-   * delayed the record.
+   * delayed the record. The policy is not asked about a permanent failure.
    */
   FailureAction action(Received.WithMessage record, HandlerFailure failure) {
+    if (failure.isPermanent()) {
+      return FailureAction.DEAD_LETTER;
+    }
     FailureAction action;
     try {
       action =

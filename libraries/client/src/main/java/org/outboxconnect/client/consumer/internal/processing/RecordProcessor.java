@@ -5,7 +5,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.DeadLetterNotice;
 import org.outboxconnect.client.consumer.DeadLetterReason;
@@ -15,6 +14,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -60,7 +60,7 @@ final class RecordProcessor {
     this.transactions = transactions;
     this.topic = topic;
     this.stop = stop;
-    this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
+    this.policy = RetryPolicy.of(settings);
   }
 
   /**
@@ -106,9 +106,9 @@ final class RecordProcessor {
     RetryPolicy.Decision decision =
         earlier == null || !(record instanceof Received.WithMessage failed)
             ? policy.decide(record, parked, RetryState.UNTRIED)
-            : afterFailure(failed, earlier, parked);
+            : afterFailure(failed, earlier);
     Counting counting = first;
-    Throwable lastFailure = earlier == null ? null : earlier.reason();
+    Throwable lastFailure = earlier == null || earlier.isReusedId() ? null : earlier.reason();
     while (decision instanceof RetryPolicy.Apply apply) {
       if (apply.backoff().compareTo(MAX_SLEEP) > 0) {
         throw pauses.postpone(record, apply.backoff(), true);
@@ -119,8 +119,8 @@ final class RecordProcessor {
         attempt(apply.record(), counting, parked, finish);
         return;
       } catch (HandlerFailure failure) {
-        lastFailure = failure.reason();
-        decision = afterFailure(apply.record(), failure, parked);
+        lastFailure = failure.isReusedId() ? null : failure.reason();
+        decision = afterFailure(apply.record(), failure);
         counting = Counting.BEFORE_ATTEMPT;
       }
     }
@@ -132,30 +132,25 @@ final class RecordProcessor {
     }
   }
 
-  private RetryPolicy.Decision afterFailure(
-      Received.WithMessage record, HandlerFailure failure, ParkedRecords parked) {
-    Optional<String> unreadable = failure.unreadable();
-    if (unreadable.isPresent()) {
-      return new RetryPolicy.Reject(DeadLetter.unreadable(record, unreadable.get()));
-    }
-    RetryState state = countFailure(record, failure);
-    return failure.isPartlyCommitted()
-            || outages.action(record, failure) == FailureAction.DEAD_LETTER
-        ? new RetryPolicy.Reject(
-            new DeadLetter(record, DeadLetterReason.FAILED, state.lastError(), state.attempts()))
-        : policy.decide(record, parked, state);
+  private RetryPolicy.Decision afterFailure(Received.WithMessage record, HandlerFailure failure) {
+    RetryState state = failure.isAttempt() ? countFailure(record, failure) : RetryState.UNTRIED;
+    // The failure has been counted, so the record does not wait for a service any more.
+    FailureAction action =
+        outages.action(record, failure) == FailureAction.DEAD_LETTER
+            ? FailureAction.DEAD_LETTER
+            : FailureAction.RETRY;
+    return policy.afterFailure(record, failure, action, state);
   }
 
   boolean mustWait(Received.WithMessage record, HandlerFailure failure) {
-    return failure.unreadable().isEmpty()
-        && !failure.isPartlyCommitted()
-        && outages.action(record, failure) == FailureAction.WAIT;
+    return outages.action(record, failure) == FailureAction.WAIT;
   }
 
   private void applyOrPostpone(Received.WithMessage record, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     try {
-      transactions.apply(List.of(record), RecordTransactions.Guard.NONE, finish);
+      transactions.apply(
+          List.of(record), RecordTransactions.Guard.NONE, (tables, left) -> finish.on(tables));
     } catch (HandlerFailure failure) {
       postponeIfWaiting(record, failure);
       throw failure;
@@ -249,7 +244,8 @@ final class RecordProcessor {
    * order, a crash would lose the dead letter.
    */
   private void deadLetter(
-      List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
+      List<DeadLetter> rejected, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
+    List<DeadLetter> letters = rejected.stream().map(this::claimId).toList();
     topic.send(letters, stop);
     database.execute(
         tables -> {
@@ -275,5 +271,20 @@ final class RecordProcessor {
               settings.name(), position, message, letter.reason(), letter.attempts(), failure);
       settings.failures().deadLetters().call(callback -> callback.accept(notice));
     }
+  }
+
+  /**
+   * Makes a dead letter an owner of its ID, so that no record of another key or type takes that ID
+   * before the redrive. If another record already has the ID, the result has the reason for a
+   * reused ID instead, because a redrive would otherwise skip the dead letter as a duplicate.
+   */
+  private DeadLetter claimId(DeadLetter letter) {
+    if (letter.record() instanceof Received.WithMessage record
+        && settings.owners().claimForDeadLetter(record)
+        && transactions.reusesId(record)) {
+      settings.owners().release(record, IdOwners.Claim.DEAD_LETTER);
+      return DeadLetter.reusedId(record);
+    }
+    return letter;
   }
 }

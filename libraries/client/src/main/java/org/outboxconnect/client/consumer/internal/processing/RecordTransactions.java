@@ -8,6 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stop;
+import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
@@ -26,7 +27,6 @@ final class RecordTransactions {
   private final ConsumerDatabase database;
   private final Stop stop;
   private final HandlerTransactions transactions;
-  private Duration handlerTime = Duration.ZERO;
 
   RecordTransactions(Shared shared, ConsumerDatabase database, Stop stop) {
     this.shared = shared;
@@ -57,22 +57,31 @@ final class RecordTransactions {
    * @param calls how many of the accepted records were new, and were given to the handler
    * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another
    *     database or schema
+   * @param firstLeft the first record that the transaction has left for a later one, because it has
+   *     ended early; null if it has finished all records
    */
   record Applied(
       List<Received.WithMessage> accepted,
       int calls,
       Duration handlerTime,
-      boolean isInOwnDatabase) {}
+      boolean isInOwnDatabase,
+      @Nullable Received firstLeft) {}
+
+  /** Stores the consumer's progress up to {@link Applied#firstLeft}. */
+  @FunctionalInterface
+  interface Finish {
+    void on(Tables tables, @Nullable Received firstLeft) throws SQLException;
+  }
 
   /**
-   * Applies all of the records or none. The statements in {@code finish}, which store the
-   * consumer's progress, run in the same transaction. If the application's {@code MessageContext}
-   * has selected a tenant's database, {@code finish} runs afterwards, in a second transaction in
-   * the consumer's own database. If the consumer crashes between the two transactions, its progress
-   * is not stored, so the record is redelivered. The tenant's inbox then recognizes the record as a
-   * duplicate.
+   * Applies the records, or only the first ones if the {@link CallLimit} is reached. The statements
+   * in {@code finish}, which store the consumer's progress, run in the same transaction. If the
+   * application's {@code MessageContext} has selected a tenant's database, {@code finish} runs
+   * afterwards, in a second transaction in the consumer's own database. If the consumer crashes
+   * between the two transactions, its progress is not stored, so the record is redelivered. The
+   * tenant's inbox then recognizes the record as a duplicate.
    */
-  Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
+  Applied apply(List<Received.WithMessage> records, Guard guard, Finish finish)
       throws HandlerFailure {
     Applied applied = commit(records, guard, finish, finish);
     shared.outages().succeeded(applied.accepted);
@@ -89,7 +98,34 @@ final class RecordTransactions {
    */
   Applied applyAhead(Received.WithMessage record, Guard guard, ConsumerDatabase.Write check)
       throws HandlerFailure {
-    return commit(List.of(record), guard, check, null);
+    return commit(List.of(record), guard, (tables, left) -> check.on(tables), null);
+  }
+
+  /**
+   * Whether the record has the ID of a record with another key or type. To find out, this method
+   * begins to apply the record, and rolls back before the handler.
+   */
+  boolean reusesId(Received.WithMessage record) {
+    Guard noHandler =
+        (connection, newRecords) -> {
+          throw new NotReused();
+        };
+    Finish noCommit =
+        (tables, left) -> {
+          throw new NotReused();
+        };
+    try {
+      commit(List.of(record), noHandler, noCommit, noCommit);
+      return false;
+    } catch (NotReused rolledBack) {
+      return false;
+    } catch (HandlerFailure failure) {
+      return failure.isReusedId();
+    }
+  }
+
+  private static final class NotReused extends Stopped {
+    private static final long serialVersionUID = 1L;
   }
 
   /**
@@ -102,10 +138,7 @@ final class RecordTransactions {
    *     there are none. They run in a second transaction, in the consumer's own database
    */
   private Applied commit(
-      List<Received.WithMessage> records,
-      Guard guard,
-      ConsumerDatabase.Write inside,
-      ConsumerDatabase.@Nullable Write afterTenant)
+      List<Received.WithMessage> records, Guard guard, Finish inside, @Nullable Finish afterTenant)
       throws HandlerFailure {
     long start = System.nanoTime();
     List<Received.WithMessage> rejected = new ArrayList<>();
@@ -113,40 +146,50 @@ final class RecordTransactions {
     Applied applied =
         transactions.run(
             accepted,
-            (connection, hasContext) -> {
-              guard.checkBeforeInsert(connection);
-              int calls =
-                  transactions.apply(
-                      connection, accepted, newRecords -> guard.check(connection, newRecords));
-              Tables tables = database.tablesOn(connection);
-              boolean isOwn =
-                  !hasContext || tables.progress().isVisible(accepted.get(0).partition());
-              if (isOwn) {
-                inside.on(tables);
-              } else {
-                requireDurable(tables);
-              }
-              return new Applied(accepted, calls, calls > 0 ? handlerTime : Duration.ZERO, isOwn);
-            });
+            (connection, hasContext) -> applyIn(connection, hasContext, accepted, guard, inside));
+    Received left = applied.firstLeft;
     if (!applied.isInOwnDatabase && afterTenant != null) {
-      database.execute(afterTenant);
+      database.execute(tables -> afterTenant.on(tables, left));
     }
     Duration took = Duration.ofNanos(System.nanoTime() - start);
+    if (left != null) {
+      rejected.retainAll(records.subList(0, records.indexOf(left)));
+    }
     rejected.forEach(shared.unhandled()::report);
-    if (!accepted.isEmpty()) {
-      int duplicates = accepted.size() - applied.calls;
+    if (!applied.accepted.isEmpty()) {
+      int duplicates = applied.accepted.size() - applied.calls;
       shared.duplicates().note(applied.calls, duplicates);
       shared.settings().report(listener -> listener.applied(applied.calls, duplicates, took));
     }
     return applied;
   }
 
+  private Applied applyIn(
+      Connection connection,
+      boolean hasContext,
+      List<Received.WithMessage> accepted,
+      Guard guard,
+      Finish finish)
+      throws SQLException, HandlerFailure {
+    guard.checkBeforeInsert(connection);
+    Effects.Result result =
+        transactions.apply(connection, accepted, fresh -> guard.check(connection, fresh.size()));
+    Received left = result.finished() < accepted.size() ? accepted.get(result.finished()) : null;
+    Tables tables = database.tablesOn(connection);
+    boolean isOwn = !hasContext || tables.progress().isVisible(accepted.get(0).partition());
+    if (isOwn) {
+      finish.on(tables, left);
+    } else {
+      requireDurable(tables);
+    }
+    return new Applied(
+        accepted.subList(0, result.finished()), result.calls(), result.handlerTime(), isOwn, left);
+  }
+
   private void handle(Connection connection, List<Received.WithMessage> records) throws Exception {
-    long start = System.nanoTime();
     try {
       database.clock().handle(connection, records);
     } finally {
-      handlerTime = Duration.ofNanos(System.nanoTime() - start);
       // The handler's call may have left the thread's interrupt flag set. Keep the flag only if the
       // interrupt may come from a shutdown. A shutdown first requests a stop and then interrupts
       // the thread, so the flag can be cleared if no stop is requested.

@@ -137,16 +137,16 @@ public final class Redrive {
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
-    Outcome outcome =
-        transactions.run(
-            accepted,
-            (connection, hasContext) -> {
-              Outcome result = effect(connection, accepted);
-              if (settings.context() == null) {
-                deleteRow(database.tablesOn(connection), record);
-              }
-              return result;
-            });
+    Outcome outcome;
+    try {
+      outcome = commit(record, accepted);
+    } catch (HandlerFailure failure) {
+      if (!failure.isReusedId()) {
+        throw failure;
+      }
+      // The record became a dead letter for another reason, and another record has its ID.
+      outcome = commit(record, List.of(readable.identifiedByKeyAndType()));
+    }
     if (settings.context() != null) {
       // Delete the row in a separate transaction, because the application's MessageContext may have
       // directed the handler's transaction to a tenant's database.
@@ -154,6 +154,19 @@ public final class Redrive {
     }
     rejected.forEach(unhandled::report);
     return outcome;
+  }
+
+  private Outcome commit(Received record, List<Received.WithMessage> accepted)
+      throws HandlerFailure {
+    return transactions.run(
+        accepted,
+        (connection, hasContext) -> {
+          Outcome result = effect(connection, accepted);
+          if (settings.context() == null) {
+            deleteRow(database.tablesOn(connection), record);
+          }
+          return result;
+        });
   }
 
   private void deleteRow(Tables tables, Received record) throws SQLException {
@@ -181,7 +194,7 @@ public final class Redrive {
 
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
-    int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
+    int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING).calls();
     // The handler may have turned synchronous_commit off. Make sure that the commit still waits
     // until the transaction is flushed to disk.
     Backend.of(connection).requireDurableCommit();

@@ -18,6 +18,18 @@ abstract sealed class Regroup extends Stopped {
     private static final long serialVersionUID = 1L;
   }
 
+  /** The transaction has reached its {@link CallLimit}, and cannot commit only some records. */
+  static final class OutOfTime extends Regroup {
+    private static final long serialVersionUID = 1L;
+
+    /** How many of the transaction's records precede the first one whose call has not run. */
+    final int finishedRecords;
+
+    OutOfTime(int finishedRecords) {
+      this.finishedRecords = finishedRecords;
+    }
+  }
+
   /** The transaction has failed with a deadlock or a serialization failure. */
   static final class Conflicted extends Regroup {
     private static final long serialVersionUID = 1L;

@@ -1,10 +1,13 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
 import java.time.Duration;
+import java.util.Optional;
 import org.outboxconnect.client.consumer.DeadLetterReason;
+import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
+import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.contract.internal.Backoff;
@@ -15,6 +18,10 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   private static final String PROCESS_ENDED = "the process exited while handling the record";
   private static final int MAX_CONFLICTS = 20;
   private static final int MAX_BREAKS = 2;
+
+  static RetryPolicy of(Settings settings) {
+    return new RetryPolicy(settings.attempts(), settings.backoff());
+  }
 
   sealed interface Decision {}
 
@@ -37,13 +44,55 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
         || (attempts == 0 && parked.blocks(record))) {
       return new Reject(DeadLetter.untried(record));
     }
-    if (attempts < maxAttempts) {
-      return new Apply(readable, attempts == 0 ? Duration.ZERO : backoff.after(attempts));
+    return attempts == 0
+        ? new Apply(readable, Duration.ZERO)
+        : retryOrReject(readable, FailureAction.RETRY, state);
+  }
+
+  /**
+   * Returns what happens to a record that has failed while it was alone in its transaction.
+   *
+   * @param action what {@link Outages#action} has chosen for the failure
+   * @param state the record's attempts, including this one
+   */
+  Decision afterFailure(
+      Received.WithMessage record, HandlerFailure failure, FailureAction action, RetryState state) {
+    if (failure.isReusedId()) {
+      return new Reject(DeadLetter.reusedId(record));
+    }
+    Optional<String> unreadable = failure.unreadable();
+    return unreadable.isPresent()
+        ? new Reject(DeadLetter.unreadable(record, unreadable.get()))
+        : retryOrReject(record, action, state);
+  }
+
+  private Decision retryOrReject(
+      Received.WithMessage record, FailureAction action, RetryState state) {
+    int attempts = state.attempts();
+    Optional<Duration> delay = backoffAfter(action, attempts, attempts);
+    if (delay.isPresent()) {
+      return new Apply(record, delay.get());
     }
     return new Reject(
         state.lastError() == null
             ? new DeadLetter(record, DeadLetterReason.PROCESS_ENDED, PROCESS_ENDED, attempts)
             : new DeadLetter(record, DeadLetterReason.FAILED, state.lastError(), attempts));
+  }
+
+  /**
+   * Returns the delay before a failed record is tried again, or empty if it is not.
+   *
+   * @param attempts how many of the record's failures count as attempts
+   * @param failures all its failures, including those while it waited for a service
+   */
+  Optional<Duration> backoffAfter(FailureAction action, int attempts, int failures) {
+    boolean retries =
+        switch (action) {
+          case WAIT -> true;
+          case RETRY -> attempts < maxAttempts;
+          case DEAD_LETTER -> false;
+        };
+    return retries ? Optional.of(backoff.after(failures)) : Optional.empty();
   }
 
   /**

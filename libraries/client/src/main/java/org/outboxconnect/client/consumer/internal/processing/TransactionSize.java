@@ -24,6 +24,9 @@ final class TransactionSize {
   /** The factor by which a transaction may exceed the planned number of handler calls. */
   private static final int TOLERANCE = 2;
 
+  /** The time of its calls after which a transaction starts no further call. */
+  static final Duration MAX_TIME = TARGET.multipliedBy(TOLERANCE);
+
   private static final int MAX_RECORDS = 1 << 20;
 
   private long calls = 1;
@@ -46,6 +49,11 @@ final class TransactionSize {
     }
     records = transactionRecords * calls / newRecords;
     return false;
+  }
+
+  /** Limits the next transaction to the records that a rolled-back one had time for. */
+  void limitTo(int finishedRecords) {
+    records = Math.max(1, finishedRecords);
   }
 
   /**

@@ -85,10 +85,13 @@ public abstract class ParkedTable {
       if (row.reason == null) {
         parked.addKey(row.position, row.key);
       } else if (record != null) {
+        DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
+        if (reason == DeadLetterReason.REUSED_ID && record instanceof Received.WithMessage reused) {
+          record = reused.identifiedByKeyAndType();
+        }
         if (Objects.equals(record.key(), row.key)
             && (Objects.equals(record.messageId(), row.messageId)
                 || Objects.equals(record.formerMessageId(), row.messageId))) {
-          DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
           parked.addRedelivered(
               // An unreadable record has no ID that could be compared with the row's, so the row
               // may belong to another record. In that case, take the dead letter's reason from the

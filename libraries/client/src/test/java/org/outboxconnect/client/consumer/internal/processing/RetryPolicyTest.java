@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -38,6 +39,13 @@ class RetryPolicyTest {
   })
   void should_retry_until_the_attempts_are_used_up(int attempts, String error, String expected) {
     assertThat(decide(record("a", 0), new RetryState(attempts, error))).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RETRY, 2, 4, PT8S", "RETRY, 3, 3, ", "WAIT, 3, 9, PT30S", "DEAD_LETTER, 0, 1, "})
+  void should_limit_only_attempts_but_back_off_after_every_failure(
+      FailureAction action, int attempts, int failures, Duration expected) {
+    assertThat(policy.backoffAfter(action, attempts, failures).orElse(null)).isEqualTo(expected);
   }
 
   @Test
