@@ -133,7 +133,8 @@ class ParallelKeysIT {
 
     assertThat(scene.effects()).containsExactly("fails once", "behind");
     assertThat(callsOf("throws")).isEqualTo(3);
-    assertThat(scene.attempts()).isEmpty();
+    // The waiting record has a row during each of its calls.
+    await("that no attempt is kept", () -> scene.attempts().isEmpty());
     assertThat(scene.parked()).isEmpty();
   }
 
