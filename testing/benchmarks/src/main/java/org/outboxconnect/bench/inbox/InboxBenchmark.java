@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +79,8 @@ public final class InboxBenchmark implements Benchmark {
   private final int events;
   private final InboxServers servers;
   private final ParallelConsumerJvm rival;
+  private final List<ManyPartitions> manyPartitions;
+  private final Takeover takeover;
   private int runs;
 
   /**
@@ -92,10 +95,23 @@ public final class InboxBenchmark implements Benchmark {
     this.events = events;
     this.servers = new InboxServers(events, progress);
     this.rival = new ParallelConsumerJvm(root, servers);
+    // With parallel keys, each record has its own transaction, so a smaller backlog takes longer.
+    this.manyPartitions =
+        List.of(
+            new ManyPartitions(servers, "serial", 0, events),
+            new ManyPartitions(servers, "parallel", 16, events * 2 / 5));
+    this.takeover = new Takeover(servers, events);
   }
 
   @Override
   public List<Line> report() {
+    List<Line> lines = new ArrayList<>(costs());
+    manyPartitions.forEach(each -> lines.addAll(each.report()));
+    lines.addAll(takeover.report());
+    return lines;
+  }
+
+  private static List<Line> costs() {
     return List.of(
         cost("inbox_vs_none", INBOX, NONE).withBar(HIGHEST_COST),
         INBOX,
@@ -150,6 +166,12 @@ public final class InboxBenchmark implements Benchmark {
       servers.reset();
       values.put(RIVAL, rival.drain("drain-" + ++runs, keyed, THREADS));
       requireEffects(keyed);
+    }
+    for (ManyPartitions each : manyPartitions) {
+      values.putAll(each.run(side, "drain-" + ++runs));
+    }
+    if (side == Side.OURS) {
+      values.putAll(takeover.run("takeover-" + ++runs));
     }
     return values;
   }

@@ -8,12 +8,18 @@ import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.event.BenchEvent;
@@ -21,6 +27,8 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.ChildProcess;
+import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /**
@@ -51,6 +59,7 @@ final class InboxServers implements AutoCloseable {
   private static final int PARTITIONS = 3;
   private static final int SLICE = 1_000;
   private static final int BROKER_HEAP_MEGABYTES = 512;
+  private static final int PEER_HEAP_MEGABYTES = 512;
   private static final String SERVICE = "service";
 
   private final WorkFolder folder = WorkFolder.create();
@@ -107,7 +116,29 @@ final class InboxServers implements AutoCloseable {
     return new HikariDataSource(config);
   }
 
-  private void produce(int events, String topic, Function<Integer, @Nullable Integer> partitions) {
+  /** Creates a further topic with a backlog, and returns the bytes of its records. */
+  long createBacklog(String topic, int partitions, int events) {
+    broker.createTopic(topic, partitions);
+    awaitLeaders(topic, partitions);
+    return produce(events, topic, number -> null);
+  }
+
+  /**
+   * Waits until the broker serves every partition. If it refused a producer's first batch and then
+   * accepted the second, it would refuse the retries of the first as out of order.
+   */
+  private void awaitLeaders(String topic, int partitions) {
+    Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers());
+    try (KafkaConsumer<String, String> reader =
+        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      reader.endOffsets(
+          IntStream.range(0, partitions).mapToObj(n -> new TopicPartition(topic, n)).toList());
+    }
+  }
+
+  /** Returns the bytes of the records' keys, values and headers. */
+  private long produce(int events, String topic, Function<Integer, @Nullable Integer> partitions) {
+    long bytes = 0;
     int number = 0;
     Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers());
     try (KafkaProducer<String, String> producer =
@@ -115,11 +146,22 @@ final class InboxServers implements AutoCloseable {
       for (int from = 0; from < events; from += SLICE) {
         for (BenchEvent event : BenchEvent.range("order", from, Math.min(SLICE, events - from))) {
           String key = topic.equals(KEYED) ? "key-" + number % KEYS : event.aggregateId();
-          var unused = producer.send(record(topic, partitions.apply(number++), key, event));
+          var record = record(topic, partitions.apply(number++), key, event);
+          bytes += bytesOf(record);
+          var unused = producer.send(record);
         }
         producer.flush();
       }
     }
+    return bytes;
+  }
+
+  private static long bytesOf(ProducerRecord<String, String> record) {
+    long bytes = (record.key() + record.value()).getBytes(UTF_8).length;
+    for (Header header : record.headers()) {
+      bytes += header.key().length() + header.value().length;
+    }
+    return bytes;
   }
 
   private static ProducerRecord<String, String> record(
@@ -156,6 +198,17 @@ final class InboxServers implements AutoCloseable {
   /** How another process connects: the brokers, the JDBC URL, the user and the password. */
   String[] addresses() {
     return new String[] {broker.bootstrapServers(), postgres.jdbcUrl(), SERVICE, SERVICE};
+  }
+
+  /** Runs a main class in a new JVM, with {@link #addresses} and the group as its arguments. */
+  ChildProcess startJvm(Class<?> main, String group) {
+    List<String> command =
+        new ArrayList<>(
+            JavaCommand.of(System.getProperty("java.class.path"), main.getName())
+                .heapMegabytes(PEER_HEAP_MEGABYTES)
+                .arguments(addresses()));
+    command.add(group);
+    return ChildProcess.start(group, command, Map.of(), folder.path(), folder.log(group));
   }
 
   HikariDataSource pool() {

@@ -5,6 +5,7 @@ import java.net.ConnectException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.pairing.VoidRunException;
@@ -75,17 +76,49 @@ final class WithInbox {
                     }
                     handle(connection, List.of(message), Shipments::insertOneByOne);
                   });
-      Wait.require(
-          "a full pool",
-          Duration.ofMinutes(1),
-          () -> pool.getHikariPoolMXBean().getIdleConnections() > threads);
+      awaitFull(pool);
       consume(threads == 0 ? builder : builder.parallelKeys(threads), drain);
     }
   }
 
+  /**
+   * Applies a topic with a handler that only inserts its rows.
+   *
+   * @param threads 0 for the default consumer, with a batch handler
+   */
+  void runTopic(Map<String, Object> kafka, String topic, Drain drain, int threads)
+      throws VoidRunException, InterruptedException {
+    try (HikariDataSource pool = servers.newPool(threads + 1)) {
+      InboxConsumer.Builder builder = builder(kafka, drain).topics(topic).dataSource(pool);
+      if (threads == 0) {
+        builder.batchHandler(
+            (connection, messages) -> handle(connection, messages, Shipments::insertTogether));
+      } else {
+        builder
+            .parallelKeys(threads)
+            .handler(
+                (connection, message) ->
+                    handle(connection, List.of(message), Shipments::insertOneByOne));
+      }
+      awaitFull(pool);
+      consume(builder, drain);
+    }
+  }
+
+  private static void awaitFull(HikariDataSource pool) {
+    Wait.require(
+        "a full pool",
+        Duration.ofMinutes(1),
+        () -> pool.getHikariPoolMXBean().getIdleConnections() == pool.getMaximumPoolSize());
+  }
+
   private InboxConsumer.Builder builder(String name, Drain drain) {
+    return builder(servers.kafka(name), drain);
+  }
+
+  private InboxConsumer.Builder builder(Map<String, Object> kafka, Drain drain) {
     return InboxConsumer.builder()
-        .kafka(servers.kafka(name))
+        .kafka(kafka)
         .deadLetterTopic(InboxServers.DEAD_LETTERS)
         .dataSource(servers.pool())
         .listener(telling(drain));
@@ -102,8 +135,7 @@ final class WithInbox {
     thread.join();
   }
 
-  private static void handle(
-      Connection connection, List<InboxMessage> messages, Shipments.Handler handler)
+  static void handle(Connection connection, List<InboxMessage> messages, Shipments.Handler handler)
       throws Exception {
     handler.handle(
         connection,
