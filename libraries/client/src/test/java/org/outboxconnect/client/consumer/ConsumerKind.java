@@ -21,6 +21,10 @@ enum ConsumerKind {
     return isParallel;
   }
 
+  boolean isClassic() {
+    return protocol.equals("classic");
+  }
+
   /** The scene's consumer, with these further Kafka settings. */
   InboxConsumer.Builder builder(Scene scene, Map<String, ?> settings) {
     Map<String, Object> kafka = scene.kafka();

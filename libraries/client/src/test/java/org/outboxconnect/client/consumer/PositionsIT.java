@@ -80,6 +80,7 @@ class PositionsIT {
   @EnumSource(names = {"SERIAL_CONSUMER", "PARALLEL_CLASSIC"})
   void should_neither_seek_nor_repeat_a_commit_with_many_partitions(ConsumerKind kind) {
     try (Scene scene = new Scene(stack, 100)) {
+      assertThat(scene.records(scene.topic())).as("every partition has a leader").isEmpty();
       for (int record = 0; record < 600; record++) {
         // One partition has more than an equal share of the memory for reading ahead.
         send(scene, record < 500 ? 0 : record - 500, "v");

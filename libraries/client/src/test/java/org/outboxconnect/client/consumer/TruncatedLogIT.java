@@ -176,7 +176,9 @@ class TruncatedLogIT {
           }
           scene.effect(connection, message);
         };
-    scene.start(kind.builder(scene, Map.of()).dataSource(stack.dataSource()).handler(handler));
+    // The consumer must keep its partition, however long the broker's restart takes.
+    Map<String, ?> session = kind.isClassic() ? Map.of("session.timeout.ms", 600_000) : Map.of();
+    scene.start(kind.builder(scene, session).dataSource(stack.dataSource()).handler(handler));
     Wait.require("the call for old15", Scene.PATIENCE, called::isDone);
     return scene;
   }
