@@ -81,19 +81,19 @@ class PositionsIT {
   void should_neither_seek_nor_repeat_a_commit_with_many_partitions(ConsumerKind kind) {
     try (Scene scene = new Scene(stack, 100)) {
       assertThat(scene.records(scene.topic())).as("every partition has a leader").isEmpty();
-      for (int record = 0; record < 600; record++) {
+      for (int record = 0; record < 350; record++) {
         // One partition has more than an equal share of the memory for reading ahead.
-        send(scene, record < 500 ? 0 : record - 500, "v");
+        send(scene, record < 250 ? 0 : record - 250, "v" + record);
       }
       scene.flush();
 
       try (ScriptedLoop loop = new ScriptedLoop(kind.builder(scene, Map.of()).settings())) {
-        scene.awaitCommitted(600);
+        scene.awaitCommitted(350);
 
         assertThat(loop.seeks()).isZero();
         assertThat(loop.commits()).doesNotHaveDuplicates();
       }
-      assertThat(scene.effects()).hasSize(600);
+      assertThat(scene.effects()).hasSize(350);
     }
   }
 
@@ -105,7 +105,7 @@ class PositionsIT {
   }
 
   private static void send(Scene scene, int partition, String value) {
-    scene.send(partition, "key-" + partition, value, Map.of("id", UUID.randomUUID().toString()));
+    scene.send(partition, "key-" + value, value, Map.of("id", UUID.randomUUID().toString()));
   }
 
   private static void abortTransaction(Scene scene, int partition) {

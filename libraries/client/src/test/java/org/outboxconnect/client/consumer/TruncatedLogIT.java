@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
@@ -37,6 +38,14 @@ class TruncatedLogIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();
   @RegisterExtension final CapturedLog log = new CapturedLog();
+
+  /** A classic member can time out during the broker's restart, or rejoin its group after it. */
+  private static final Map<String, Object> KEEPS_ITS_PARTITION =
+      Map.of(
+          "session.timeout.ms",
+          600_000,
+          "partition.assignment.strategy",
+          CooperativeStickyAssignor.class.getName());
 
   private static final Map<ConsumerKind, Scene> stopped = new HashMap<>();
   private static final Map<ConsumerKind, Scene> busy = new HashMap<>();
@@ -176,8 +185,7 @@ class TruncatedLogIT {
           }
           scene.effect(connection, message);
         };
-    // The consumer must keep its partition, however long the broker's restart takes.
-    Map<String, ?> session = kind.isClassic() ? Map.of("session.timeout.ms", 600_000) : Map.of();
+    Map<String, ?> session = kind.isClassic() ? KEEPS_ITS_PARTITION : Map.of();
     scene.start(kind.builder(scene, session).dataSource(stack.dataSource()).handler(handler));
     Wait.require("the call for old15", Scene.PATIENCE, called::isDone);
     return scene;
