@@ -17,7 +17,7 @@ import org.outboxconnect.client.consumer.internal.RecordReader;
 import org.outboxconnect.client.consumer.internal.SafeListener;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.StoredPayloads;
-import org.outboxconnect.client.consumer.internal.processing.DataSourceRunner;
+import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.contract.internal.Backoff;
 

@@ -6,8 +6,8 @@ import io.opentelemetry.api.OpenTelemetry;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
-import org.outboxconnect.client.consumer.internal.processing.HandlerSpan;
-import org.outboxconnect.client.consumer.internal.processing.Tracing;
+import org.outboxconnect.client.consumer.internal.processing.transaction.HandlerSpan;
+import org.outboxconnect.client.consumer.internal.processing.transaction.Tracing;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.CapturedLog;
-import org.outboxconnect.client.consumer.internal.processing.DataSourceRunner;
+import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;

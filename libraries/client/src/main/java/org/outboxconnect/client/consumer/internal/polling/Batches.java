@@ -19,7 +19,6 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.processing.Batch;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 
 /**
  * Hands one batch at a time to the {@link Worker}, and collects its offsets. Before the consumer

@@ -23,7 +23,6 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 
 /**
  * Runs an inbox consumer from start to shutdown: it connects to Kafka, runs the {@link PollLoop},

@@ -10,7 +10,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 
 /**
  * Reports the end offsets of partitions to the worker. Not thread-safe.

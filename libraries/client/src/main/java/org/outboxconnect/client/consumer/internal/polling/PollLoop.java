@@ -20,7 +20,6 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.processing.Batch;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 
 /**
  * Polls Kafka, and hands the records of each poll as a {@link Batch} to the {@link Worker}, which

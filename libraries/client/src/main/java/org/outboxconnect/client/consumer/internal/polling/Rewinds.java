@@ -16,7 +16,6 @@ import org.outboxconnect.client.consumer.internal.polling.InvalidPositions.Delet
 import org.outboxconnect.client.consumer.internal.polling.InvalidPositions.OutOfRange;
 import org.outboxconnect.client.consumer.internal.polling.InvalidPositions.Problem;
 import org.outboxconnect.client.consumer.internal.polling.InvalidPositions.Truncated;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 import org.outboxconnect.client.internal.TestResets;
 
 /**

@@ -23,7 +23,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * The records of one poll and their progress. The {@link Worker} writes the progress and the
+ * The records of one poll and their progress. The {@code Worker} writes the progress and the
  * polling thread reads it. No offset is committed for a partition until the worker has reported
  * that partition's progress.
  *
@@ -70,7 +70,7 @@ public final class Batch {
    * Creates a batch without records, in which the worker reports the result of other work, such as
    * the final progress of partitions that the consumer gives up.
    */
-  static Batch empty() {
+  public static Batch empty() {
     return new Batch(Map.of(), Map.of(), Map.of(), Set.of());
   }
 
@@ -102,11 +102,11 @@ public final class Batch {
         });
   }
 
-  List<ConsumerRecord<byte[], byte[]>> records() {
+  public List<ConsumerRecord<byte[], byte[]>> records() {
     return records;
   }
 
-  Map<TopicPartition, Range> ranges() {
+  public Map<TopicPartition, Range> ranges() {
     return ranges;
   }
 
@@ -114,20 +114,20 @@ public final class Batch {
    * Returns the offset range of the batch's records for every assigned partition. A partition
    * without records has an empty range.
    */
-  Map<TopicPartition, Range> assignedRanges() {
+  public Map<TopicPartition, Range> assignedRanges() {
     Map<TopicPartition, Range> all = new HashMap<>(ranges);
     checkpoints.keySet().forEach(partition -> all.putIfAbsent(partition, new Range(0, 0)));
     return all;
   }
 
   /** The partition's checkpoint, which its {@code finished_to} is known to have reached. */
-  long checkpoint(TopicPartition partition) {
+  public long checkpoint(TopicPartition partition) {
     Commit commit = commits.get(partition);
     return commit == null ? checkpoints.getOrDefault(partition, 0L) : commit.checkpoint;
   }
 
   /** The consumer's position after the poll, in a partition that has records. */
-  long position(TopicPartition partition) {
+  public long position(TopicPartition partition) {
     return Math.max(
         requireNonNull(ranges.get(partition)).end(), positions.getOrDefault(partition, 0L));
   }
@@ -155,7 +155,7 @@ public final class Batch {
   }
 
   /** Reports that a truncated partition may be read again from this offset. */
-  void truncated(TopicPartition partition, long end) {
+  public void truncated(TopicPartition partition, long end) {
     truncations.put(partition, end);
   }
 
@@ -179,21 +179,21 @@ public final class Batch {
     released.complete(true);
   }
 
-  void awaitRelease() {
+  public void awaitRelease() {
     released.join();
   }
 
-  boolean awaitRelease(Duration timeout) {
+  public boolean awaitRelease(Duration timeout) {
     return released.copy().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS).join();
   }
 
   /** Reports that the records of all earlier batches are settled. */
-  void finishedEarlierBatches() {
+  public void finishedEarlierBatches() {
     ranges.forEach((partition, range) -> report(partition, range.first(), checkpoint(partition)));
   }
 
   /** Reports that all records before these offsets are settled. */
-  void finished(Map<TopicPartition, Long> ends) {
+  public void finished(Map<TopicPartition, Long> ends) {
     ends.forEach(
         (partition, end) -> {
           boolean isComplete = end == requireNonNull(ranges.get(partition)).end();
@@ -204,12 +204,12 @@ public final class Batch {
   }
 
   /** Reports the offset that may be committed for a partition, and its checkpoint. */
-  void report(TopicPartition partition, long committable, long checkpoint) {
+  public void report(TopicPartition partition, long committable, long checkpoint) {
     commits.put(partition, new Commit(committable, checkpoint));
   }
 
   /** Sets the next offset to read in a partition. */
-  void continueAt(TopicPartition partition, long offset) {
+  public void continueAt(TopicPartition partition, long offset) {
     if (ranges.containsKey(partition) && offset == position(partition)) {
       unread.remove(partition);
     } else {
@@ -217,12 +217,12 @@ public final class Batch {
     }
   }
 
-  boolean isSettled(Received record) {
+  public boolean isSettled(Received record) {
     Commit commit = commits.get(record.partition());
     return commit != null && record.raw().offset() < commit.offset;
   }
 
-  void end(@Nullable Throwable reason) {
+  public void end(@Nullable Throwable reason) {
     failure = reason;
     ended.countDown();
   }
@@ -256,7 +256,7 @@ public final class Batch {
     revoked.addAll(partitions);
   }
 
-  boolean isRevoked(TopicPartition partition) {
+  public boolean isRevoked(TopicPartition partition) {
     return revoked.contains(partition);
   }
 

@@ -29,7 +29,8 @@ import org.outboxconnect.client.internal.TestResets;
  * row is later found below the checkpoint, the database has lost transactions, for example through
  * a restore.
  */
-record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
+public record Begun(
+    Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
    * Begins a batch. This method first notes in {@code inbox_progress} that the offsets in {@code
@@ -40,7 +41,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
    * @throws Restored if the database has lost transactions; the batch then lists the partitions
    *     that must be read again
    */
-  static Begun begin(
+  public static Begun begin(
       Settings settings,
       Tables tables,
       Batch batch,
@@ -111,7 +112,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     }
   }
 
-  boolean hasDeadLetters() {
+  public boolean hasDeadLetters() {
     return !parked.isEmpty() || records.stream().anyMatch(Received.Unreadable.class::isInstance);
   }
 
@@ -119,7 +120,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
    * Whether {@code inbox_parked} may hold dead letters of this consumer. Only then does the
    * consumer need to check whether an operator has requested a retry of dead letters.
    */
-  boolean anyParked() {
+  public boolean anyParked() {
     return previous.stream().anyMatch(Progress::anyParked);
   }
 }

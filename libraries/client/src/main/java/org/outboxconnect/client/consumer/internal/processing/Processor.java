@@ -10,12 +10,12 @@ import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * The strategy with which a {@link Worker} processes batches. A {@link Batch} holds the records of
+ * The strategy with which a {@code Worker} processes batches. A {@link Batch} holds the records of
  * one poll of Kafka. The methods that take a batch run on the worker's thread. The other methods
  * run on the thread that polls Kafka. The defaults suit a processor that keeps no records between
  * batches.
  */
-interface Processor {
+public interface Processor {
 
   /**
    * Processes the batch's records, and writes the progress of each partition into the batch.
@@ -70,7 +70,7 @@ interface Processor {
 
   /**
    * The partitions whose records are being processed on a thread other than the worker's; see
-   * {@link Lane}.
+   * {@code Lane}.
    */
   default Set<TopicPartition> busyPartitions() {
     return Set.of();
@@ -81,10 +81,10 @@ interface Processor {
 
   /**
    * Returns the processor's lanes. A processor has lanes if it processes the records of different
-   * keys in parallel. Each {@link Lane} calls the application's handler on a thread other than the
+   * keys in parallel. Each {@code Lane} calls the application's handler on a thread other than the
    * worker's.
    */
-  default List<Lane> lanes() {
+  default List<HandlerThread> lanes() {
     return List.of();
   }
 

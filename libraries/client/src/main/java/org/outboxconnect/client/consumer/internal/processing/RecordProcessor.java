@@ -21,12 +21,19 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
+import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
+import org.outboxconnect.client.consumer.internal.processing.retry.Outages;
+import org.outboxconnect.client.consumer.internal.processing.retry.Pauses;
+import org.outboxconnect.client.consumer.internal.processing.retry.RetryPolicy;
+import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
+import org.outboxconnect.client.consumer.internal.processing.transaction.RecordTransactions;
+import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
  * Applies, retries or dead-letters single records, as {@link RetryPolicy} decides. Not thread-safe.
  */
-final class RecordProcessor {
+public final class RecordProcessor {
 
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
@@ -47,7 +54,7 @@ final class RecordProcessor {
   private final Pauses pauses;
   private final Outages outages;
 
-  RecordProcessor(
+  public RecordProcessor(
       Shared shared,
       ConsumerDatabase database,
       RecordTransactions transactions,
@@ -69,7 +76,7 @@ final class RecordProcessor {
    * after the handler has failed, or before the handler runs. Counting beforehand costs an extra
    * transaction, but the attempt then counts even if it crashes the process.
    */
-  enum Counting {
+  public enum Counting {
     ON_FAILURE,
     BEFORE_ATTEMPT,
     /**
@@ -94,7 +101,7 @@ final class RecordProcessor {
    * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next
    *     attempt
    */
-  void process(
+  public void process(
       Received record,
       @Nullable HandlerFailure earlier,
       Counting first,
@@ -142,7 +149,7 @@ final class RecordProcessor {
     return policy.afterFailure(record, failure, action, state);
   }
 
-  boolean mustWait(Received.WithMessage record, HandlerFailure failure) {
+  public boolean mustWait(Received.WithMessage record, HandlerFailure failure) {
     return outages.action(record, failure) == FailureAction.WAIT;
   }
 
@@ -220,7 +227,7 @@ final class RecordProcessor {
    * unreadable, or whose key is blocked by an earlier dead letter. It omits the records that
    * already are dead letters.
    */
-  List<Received.WithMessage> select(List<Received> records, ParkedRecords parked) {
+  public List<Received.WithMessage> select(List<Received> records, ParkedRecords parked) {
     List<Received.WithMessage> applicable = new ArrayList<>();
     List<DeadLetter> letters = new ArrayList<>();
     for (Received record : records) {

@@ -22,6 +22,12 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterReader;
+import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
+import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
+import org.outboxconnect.client.consumer.internal.processing.transaction.Effects;
+import org.outboxconnect.client.consumer.internal.processing.transaction.HandlerTransactions;
+import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
+import org.outboxconnect.client.consumer.internal.processing.transaction.Unhandled;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 

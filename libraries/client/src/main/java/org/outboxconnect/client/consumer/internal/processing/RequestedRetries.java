@@ -11,19 +11,20 @@ import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
 
 /**
  * Redrives the dead letters for which an operator has requested a retry. If a schedule is
  * configured, it also redrives all dead letters on that schedule. To <i>redrive</i> a dead letter
  * is to read it from the dead-letter topic and pass it to the handler again.
  *
- * <p>The redrive normally runs on the {@link Worker}'s thread between batches. When keys are
- * processed in parallel, the redrive runs in the thread pool of {@link Lanes} instead. That class
+ * <p>The redrive normally runs on the {@code Worker}'s thread between batches. When keys are
+ * processed in parallel, the redrive runs in the thread pool of {@code Lanes} instead. That class
  * never runs a redrive at the same time as a task that could create a dead letter.
  *
  * <p>Only {@link #isDue} is thread-safe.
  */
-final class RequestedRetries {
+public final class RequestedRetries {
 
   private static final Logger LOG = System.getLogger(RequestedRetries.class.getName());
   private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -34,13 +35,13 @@ final class RequestedRetries {
   private volatile long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
-  RequestedRetries(Settings settings, ConsumerDatabase database, Stop stop) {
+  public RequestedRetries(Settings settings, ConsumerDatabase database, Stop stop) {
     this.settings = settings;
     this.database = database;
     this.stop = stop;
   }
 
-  boolean isDue() {
+  public boolean isDue() {
     return System.nanoTime() - dueAt >= 0;
   }
 
@@ -48,7 +49,7 @@ final class RequestedRetries {
    * Redrives those dead letters of these partitions whose retry has been requested, or is due on
    * the schedule.
    */
-  void run(Set<TopicPartition> partitions) {
+  public void run(Set<TopicPartition> partitions) {
     stop.check();
     Duration interval = settings.failures().redriveInterval();
     boolean isScheduled = interval != null && System.nanoTime() - scheduledAt >= interval.toNanos();

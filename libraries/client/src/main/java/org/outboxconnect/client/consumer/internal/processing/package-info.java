@@ -1,5 +1,6 @@
 /**
- * The thread that applies, retries and dead-letters records, and the redrive.
+ * What both processors share to apply, retry and dead-letter the records of a batch, and the
+ * redrive.
  *
  * <p>Attempt counts can be inexact while offsets cannot be committed. A crash may then go
  * uncounted. Conversely, if the process is killed while a batch of one record waits for the offset

@@ -16,7 +16,6 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
-import org.outboxconnect.client.consumer.internal.processing.Worker;
 
 /** The real loop on a real consumer, with group events that a broker cannot give on demand. */
 public final class ScriptedLoop implements AutoCloseable {
