@@ -2,6 +2,7 @@ package org.outboxconnect.client.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -68,6 +69,22 @@ class RecoveryIT {
     if (!mode.equals("BATCH")) {
       assertThat(alone).doesNotContain(0L, 29L);
     }
+  }
+
+  @Test
+  void should_dead_letter_such_a_record_below_the_mark_of_a_log_that_was_truncated()
+      throws SQLException {
+    send(30);
+    crash("RECORD", 0);
+    stack.execute(
+        "UPDATE inbox_progress SET finished_to = 15, started_to = 16 WHERE topic = '%s'"
+            .formatted(scene.topic()));
+    crash("default", 12);
+
+    finish("default", 30);
+
+    assertThat(scene.parked()).singleElement().asString().startsWith("k12 process_ended 1");
+    assertThat(scene.effects()).hasSize(29).doesNotContain("12").doesNotHaveDuplicates();
   }
 
   private void crash(String mode, long offset) {

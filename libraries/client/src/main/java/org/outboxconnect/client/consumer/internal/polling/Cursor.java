@@ -30,7 +30,7 @@ final class Cursor {
   /** The end of the records that the worker has taken. It may still be processing them. */
   private long takenTo;
 
-  /** The highest {@link #finishedTo} from which the consumer has gone back after a restore. */
+  /** The highest {@link #finishedTo} from which the consumer has gone back, as after a restore. */
   private long finishedBeforeRestore;
 
   private boolean isMirrored;
@@ -127,13 +127,13 @@ final class Cursor {
 
   /** Notes that the consumer reads the partition again from this offset. */
   void seek(long offset) {
+    finishedBeforeRestore = Math.max(finishedBeforeRestore, finishedTo);
     finishedTo = Math.min(finishedTo, offset);
     takenTo = Math.min(takenTo, offset);
   }
 
   /** Goes back to the offset that a restored database has reached. */
   void restore(long offset) {
-    finishedBeforeRestore = Math.max(finishedBeforeRestore, finishedTo);
     seek(offset);
     setCheckpoint(offset);
     isCommitDue = false;

@@ -24,6 +24,15 @@ class CursorTest {
   }
 
   @Test
+  void should_remember_the_passed_markers_when_it_reads_records_again() {
+    cursor.idleAt(25);
+
+    cursor.seek(20);
+
+    assertThat(cursor.finishedBeforeRestore()).isEqualTo(25);
+  }
+
+  @Test
   void should_lower_the_checkpoint_with_the_offset_after_a_truncation() {
     cursor.truncate(10);
 

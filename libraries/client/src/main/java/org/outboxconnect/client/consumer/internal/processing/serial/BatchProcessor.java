@@ -71,6 +71,7 @@ public final class BatchProcessor implements Processor {
   private final RequestedRetries retries;
   private Recovery recovery = Recovery.NONE;
 
+  /** Creates the processor. The database is the one of the worker's thread. */
   public BatchProcessor(
       Shared shared, ConsumerDatabase database, DeadLetterTopic topic, Stop stop) {
     this.settings = shared.settings();
@@ -138,9 +139,24 @@ public final class BatchProcessor implements Processor {
       List<Received> left = remaining(begun, run);
       if (recovery.isSuspect(run.get(0))) {
         processIndividually(begun, left, Counting.BEFORE_ATTEMPT);
+      } else if (!left.isEmpty() && recovery.wasFinished(run.get(0))) {
+        skipDuplicates(begun, left);
       } else if (!left.isEmpty()) {
         processAsUsual(begun, left);
       }
+    }
+  }
+
+  /**
+   * Processes records that precede the mark of a crash. They can be new although their offsets were
+   * finished, for example in a truncated log. No mark would show that one of them has ended the
+   * process, so each attempt is then counted first.
+   */
+  private void skipDuplicates(Begun begun, List<Received> records) {
+    try {
+      processTogether(begun, records);
+    } catch (Regroup notOnlyDuplicates) {
+      processIndividually(begun, remaining(begun, records), Counting.BEFORE_ATTEMPT);
     }
   }
 
@@ -295,6 +311,9 @@ public final class BatchProcessor implements Processor {
       throws HandlerFailure {
     RecordTransactions.Guard beforeHandler =
         (connection, newRecords) -> {
+          if (newRecords > 0 && recovery.wasFinished(records.get(0))) {
+            throw new Regroup.TooLarge();
+          }
           if (settings.sizesTransactions() && !size.allows(records.size(), newRecords)) {
             throw new Regroup.TooLarge();
           }

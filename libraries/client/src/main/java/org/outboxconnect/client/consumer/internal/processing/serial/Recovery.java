@@ -70,22 +70,29 @@ final class Recovery {
     return run != null && run.getLeastSignificantBits() == 0;
   }
 
-  private boolean wasFinished(Received record) {
+  /** Whether the record's offset precedes the mark, which normally makes it a duplicate. */
+  boolean wasFinished(Received record) {
     Progress row = interrupted.get(record.partition());
     return row != null && record.raw().offset() < row.unfinished().first();
   }
 
-  /** Divides the records, in their order, into runs that hold either only suspects or none. */
+  /**
+   * Divides the records, in their order, into runs of suspects, of finished ones, and of others.
+   */
   List<List<Received>> runs(List<Received> records) {
     List<List<Received>> runs = new ArrayList<>();
     int start = 0;
     for (int end = 1; end <= records.size(); end++) {
-      if (end == records.size() || isSuspect(records.get(end)) != isSuspect(records.get(start))) {
+      if (end == records.size() || !areAlike(records.get(start), records.get(end))) {
         runs.add(records.subList(start, end));
         start = end;
       }
     }
     return runs;
+  }
+
+  private boolean areAlike(Received one, Received other) {
+    return isSuspect(one) == isSuspect(other) && wasFinished(one) == wasFinished(other);
   }
 
   /**
