@@ -102,10 +102,12 @@ public final class Batch {
         });
   }
 
+  /** The polled records, in the order of each partition. */
   public List<ConsumerRecord<byte[], byte[]>> records() {
     return records;
   }
 
+  /** The polled offsets of each partition that has records. */
   public Map<TopicPartition, Range> ranges() {
     return ranges;
   }
@@ -179,10 +181,12 @@ public final class Batch {
     released.complete(true);
   }
 
+  /** Waits for {@link #release}. */
   public void awaitRelease() {
     released.join();
   }
 
+  /** Waits up to the given time for {@link #release}, and returns whether it has happened. */
   public boolean awaitRelease(Duration timeout) {
     return released.copy().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS).join();
   }
@@ -217,11 +221,13 @@ public final class Batch {
     }
   }
 
+  /** Whether the batch's progress has passed the record. */
   public boolean isSettled(Received record) {
     Commit commit = commits.get(record.partition());
     return commit != null && record.raw().offset() < commit.offset;
   }
 
+  /** Ends the batch. The reason is null unless the worker has failed. */
   public void end(@Nullable Throwable reason) {
     failure = reason;
     ended.countDown();
@@ -256,6 +262,7 @@ public final class Batch {
     revoked.addAll(partitions);
   }
 
+  /** Whether the consumer has given up the partition since the poll. */
   public boolean isRevoked(TopicPartition partition) {
     return revoked.contains(partition);
   }

@@ -112,6 +112,7 @@ public record Begun(
     }
   }
 
+  /** Whether a record is unreadable, is a dead letter, or has the key of one. */
   public boolean hasDeadLetters() {
     return !parked.isEmpty() || records.stream().anyMatch(Received.Unreadable.class::isInstance);
   }

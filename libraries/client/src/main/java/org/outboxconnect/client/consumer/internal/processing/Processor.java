@@ -88,5 +88,6 @@ public interface Processor {
     return List.of();
   }
 
+  /** Releases the processor's threads. */
   default void close() {}
 }

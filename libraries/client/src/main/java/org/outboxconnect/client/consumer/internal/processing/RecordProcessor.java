@@ -54,6 +54,7 @@ public final class RecordProcessor {
   private final Pauses pauses;
   private final Outages outages;
 
+  /** Creates a processor for the thread that uses this database. */
   public RecordProcessor(
       Shared shared,
       ConsumerDatabase database,
@@ -77,7 +78,9 @@ public final class RecordProcessor {
    * transaction, but the attempt then counts even if it crashes the process.
    */
   public enum Counting {
+    /** An attempt is counted after it has failed. */
     ON_FAILURE,
+    /** An attempt is counted before the handler runs. */
     BEFORE_ATTEMPT,
     /**
      * Like {@link #BEFORE_ATTEMPT}, but also counts the crash of the consumer's previous process as
@@ -149,6 +152,7 @@ public final class RecordProcessor {
     return policy.afterFailure(record, failure, action, state);
   }
 
+  /** Whether the record has to wait for a service that is down, without using an attempt. */
   public boolean mustWait(Received.WithMessage record, HandlerFailure failure) {
     return outages.action(record, failure) == FailureAction.WAIT;
   }

@@ -35,12 +35,14 @@ public final class RequestedRetries {
   private volatile long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
+  /** Prepares the retries for the thread that uses this database. */
   public RequestedRetries(Settings settings, ConsumerDatabase database, Stop stop) {
     this.settings = settings;
     this.database = database;
     this.stop = stop;
   }
 
+  /** Whether it is time to look for requests again. */
   public boolean isDue() {
     return System.nanoTime() - dueAt >= 0;
   }

@@ -70,6 +70,7 @@ public final class ParallelProcessor implements Processor {
    */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
+  /** Creates the processor. The database is the one of the worker's thread. */
   public ParallelProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic) {
     this.settings = shared.settings();
     this.database = database;

@@ -49,6 +49,7 @@ public final class HandlerClock {
     }
   }
 
+  /** Creates a clock on which no call is running. */
   public HandlerClock(Settings settings) {
     this.settings = settings;
   }
@@ -78,6 +79,7 @@ public final class HandlerClock {
     }
   }
 
+  /** How long the current call has run; zero if there is none. */
   public synchronized Duration elapsed() {
     return call == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - call.start);
   }

@@ -28,6 +28,7 @@ public final class HandlerFailure extends Exception {
     BEFORE_HANDLER,
     /** The handler was not called, because a record has the ID of another key or event type. */
     REUSED_ID,
+    /** The handler has thrown the exception. */
     HANDLER,
     /**
      * The failure occurred in the handler, after one of the handler's own SQL statements had
@@ -64,6 +65,7 @@ public final class HandlerFailure extends Exception {
     this.connectionBroken = SqlStates.isConnectionLost(cause);
   }
 
+  /** Creates the failure of a record whose ID belongs to another key or event type. */
   public static HandlerFailure reusedId() {
     return new HandlerFailure(new ReusedEventIdException(), Phase.REUSED_ID);
   }
@@ -95,6 +97,7 @@ public final class HandlerFailure extends Exception {
     return Failures.unreadable(this);
   }
 
+  /** Whether this failure was created by {@link #reusedId}. */
   public boolean isReusedId() {
     return phase == Phase.REUSED_ID;
   }
@@ -117,6 +120,7 @@ public final class HandlerFailure extends Exception {
     return connectionBroken;
   }
 
+  /** Whether the commit has failed, after the handler had returned. */
   public boolean isAtCommit() {
     return phase == Phase.COMMIT;
   }

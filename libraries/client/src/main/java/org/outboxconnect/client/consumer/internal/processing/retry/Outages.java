@@ -47,6 +47,7 @@ public final class Outages {
 
   private record Outage(long since, int failures, long logEnd) {}
 
+  /** Begins without any outage. */
   public Outages(Settings settings) {
     this.settings = settings;
   }
@@ -117,6 +118,7 @@ public final class Outages {
             new Outage(known.since, known.failures, Math.max(known.logEnd, end.getAsLong())));
   }
 
+  /** Ends the outages that these applied records prove to be over. */
   public void succeeded(List<Received.WithMessage> records) {
     if (outages.isEmpty()) {
       return;
@@ -129,10 +131,12 @@ public final class Outages {
     }
   }
 
+  /** The partitions that have an outage. */
   public Set<TopicPartition> partitions() {
     return Set.copyOf(outages.keySet());
   }
 
+  /** The names of the partitions whose outage has not yet lasted for {@code maxWait}. */
   public Set<String> waiting() {
     Set<String> names = new HashSet<>();
     outages.forEach(
@@ -144,6 +148,7 @@ public final class Outages {
     return names;
   }
 
+  /** Forgets the outages of these partitions. */
   public void forget(Collection<TopicPartition> partitions) {
     outages.keySet().removeAll(partitions);
     waitedTo.keySet().removeAll(partitions);

@@ -48,14 +48,17 @@ public final class Pauses {
     return pause != null && pause.offset == first.raw().offset();
   }
 
+  /** Whether no record is postponed. */
   public boolean isEmpty() {
     return pauses.isEmpty();
   }
 
+  /** Whether the partition has a postponed record. */
   public boolean has(TopicPartition partition) {
     return pauses.containsKey(partition);
   }
 
+  /** Whether the partition's postponed record has used an attempt. */
   public boolean hasAttempts(TopicPartition partition) {
     Pause pause = pauses.get(partition);
     return pause != null && pause.hasAttempts;
@@ -67,6 +70,7 @@ public final class Pauses {
     return Duration.ofNanos(pause == null ? 0 : Math.max(0, pause.endNanos - System.nanoTime()));
   }
 
+  /** Forgets the postponed records of these partitions. */
   public void forget(Collection<TopicPartition> partitions) {
     pauses.keySet().removeAll(partitions);
   }

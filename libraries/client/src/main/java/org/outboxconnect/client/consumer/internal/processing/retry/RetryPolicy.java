@@ -19,10 +19,12 @@ public record RetryPolicy(int maxAttempts, Backoff backoff) {
   private static final int MAX_CONFLICTS = 20;
   private static final int MAX_BREAKS = 2;
 
+  /** Returns the policy with a consumer's attempts and backoff. */
   public static RetryPolicy of(Settings settings) {
     return new RetryPolicy(settings.attempts(), settings.backoff());
   }
 
+  /** What to do next with a record. */
   public sealed interface Decision {}
 
   /** Skip the record, because it is already a dead letter. Only the partition's offset advances. */
@@ -146,8 +148,10 @@ public record RetryPolicy(int maxAttempts, Backoff backoff) {
    * failures.
    */
   public record FailureCounts(int total, int breaks, int conflicts) {
+    /** The counts before the first failure. */
     public static final FailureCounts NONE = new FailureCounts(0, 0, 0);
 
+    /** Returns the counts after one more failure. */
     public FailureCounts plus(Exception failure) {
       return new FailureCounts(
           total + 1,

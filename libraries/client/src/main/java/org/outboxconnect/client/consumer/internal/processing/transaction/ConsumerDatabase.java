@@ -53,6 +53,7 @@ public final class ConsumerDatabase {
    */
   private Scope untraced = Scope.NONE;
 
+  /** Creates the database access of one thread, which ends its retries at a stop. */
   public ConsumerDatabase(Shared shared, Stop stop) {
     this.settings = shared.settings();
     this.stop = stop;
@@ -102,12 +103,14 @@ public final class ConsumerDatabase {
    */
   @FunctionalInterface
   public interface Write {
+    /** Runs the statements in the current transaction. */
     void on(Tables tables) throws SQLException;
   }
 
   /** Statements with a result. */
   @FunctionalInterface
   public interface Query<T> {
+    /** Runs the statements in the current transaction, and returns their result. */
     T on(Tables tables) throws SQLException;
   }
 
@@ -173,6 +176,7 @@ public final class ConsumerDatabase {
     }
   }
 
+  /** Runs statements that do not call the handler, in a transaction of their own. */
   public void execute(Write write) {
     execute(write, Purpose.BOOKKEEPING);
   }

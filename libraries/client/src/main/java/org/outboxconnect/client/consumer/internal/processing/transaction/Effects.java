@@ -30,6 +30,7 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
    */
   @FunctionalInterface
   public interface BeforeHandler {
+    /** Does nothing before the handler. */
     BeforeHandler NOTHING = fresh -> {};
 
     /**

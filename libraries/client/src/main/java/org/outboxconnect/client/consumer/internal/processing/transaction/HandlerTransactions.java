@@ -66,9 +66,11 @@ public final class HandlerTransactions {
    */
   @FunctionalInterface
   public interface Body<T> {
+    /** Runs the statements on the transaction's connection. */
     T on(Connection connection, boolean hasContext) throws SQLException, HandlerFailure;
   }
 
+  /** Prepares the transactions of one thread. */
   public HandlerTransactions(
       Settings settings, ConsumerDatabase database, Settings.Handler handler) {
     this.settings = settings;

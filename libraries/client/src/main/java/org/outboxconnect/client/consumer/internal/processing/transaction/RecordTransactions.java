@@ -29,6 +29,7 @@ public final class RecordTransactions {
   private final Stop stop;
   private final HandlerTransactions transactions;
 
+  /** Prepares the transactions of the thread that uses this database. */
   public RecordTransactions(Shared shared, ConsumerDatabase database, Stop stop) {
     this.shared = shared;
     this.database = database;
@@ -39,8 +40,10 @@ public final class RecordTransactions {
   /** A check in the open transaction, after the inbox insert and before the handler. */
   @FunctionalInterface
   public interface Guard {
+    /** Lets every transaction call the handler. */
     Guard NONE = (connection, newRecords) -> {};
 
+    /** Throws if the handler must not be called. */
     void check(Connection connection, int newRecords) throws SQLException;
 
     /**
@@ -71,6 +74,7 @@ public final class RecordTransactions {
   /** Stores the consumer's progress up to {@link Applied#firstLeft}. */
   @FunctionalInterface
   public interface Finish {
+    /** Runs the statements in the transaction that has called the handler. */
     void on(Tables tables, @Nullable Received firstLeft) throws SQLException;
   }
 
@@ -200,6 +204,7 @@ public final class RecordTransactions {
     }
   }
 
+  /** Makes the commit of the current transaction durable. */
   public static void requireDurable(Tables tables) throws SQLException {
     Backend.of(tables.connection()).requireDurableCommit();
   }

@@ -16,6 +16,7 @@ public record Shared(
     Unhandled unhandled,
     DuplicateRuns duplicates) {
 
+  /** Creates the objects of a new consumer. */
   public Shared(Settings settings) {
     this(
         settings,

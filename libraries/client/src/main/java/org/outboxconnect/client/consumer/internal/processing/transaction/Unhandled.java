@@ -23,6 +23,7 @@ public final class Unhandled {
   private final Settings settings;
   private final Set<List<String>> logged = ConcurrentHashMap.newKeySet();
 
+  /** Uses the filter and the listener of these settings. */
   public Unhandled(Settings settings) {
     this.settings = settings;
   }
@@ -41,6 +42,7 @@ public final class Unhandled {
     return accepted;
   }
 
+  /** Reports a record that the filter has rejected. */
   public void report(Received.WithMessage record) {
     String type = record.message().eventType();
     String kind =
