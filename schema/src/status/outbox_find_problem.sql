@@ -50,8 +50,11 @@ BEGIN
   WHERE outbox_table = outbox AND checked IS NOT NULL ORDER BY shard LIMIT 1;
   IF obstacle IS NOT NULL THEN
     -- The migrations always create table outbox, also where only other outboxes are used.
-    EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
-    IF is_used OR entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox) THEN
+    is_used := entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox);
+    IF NOT is_used THEN
+      EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
+    END IF;
+    IF is_used THEN
       message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
