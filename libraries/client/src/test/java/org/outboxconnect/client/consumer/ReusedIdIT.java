@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.client.consumer.Scene.header;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -12,6 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
+import org.outboxconnect.schema.SchemaMigrator;
+import org.outboxconnect.schema.SchemaScripts;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /** Records that have one event ID, but different keys or event types. */
 @Tag("extended")
@@ -92,22 +97,75 @@ class ReusedIdIT {
   @Test
   void should_keep_the_id_for_a_dead_letter_that_had_it_first() {
     sendThreeKeys();
-    scene.start(
-        builder(Mode.RECORD)
-            .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  if ("a".equals(message.key())) {
-                    throw new IllegalStateException();
-                  }
-                  scene.effect(connection, message);
-                }));
+    scene.start(failingForA(builder(Mode.RECORD)));
     scene.awaitCommitted(3);
     assertThat(reasons()).containsExactly("failed", "reused_id", "reused_id");
 
     DeadLetters.redrive(scene.builder());
 
     assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "c");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DEFAULT", "PARALLEL"})
+  void should_skip_a_redriven_record_while_a_dead_letter_has_its_id(Mode mode) {
+    send(id, "a", "Happened", "a");
+    RunningConsumer first = scene.start(failingForA(builder(mode)));
+    scene.awaitCommitted(1);
+    send(id, "b", "Happened", "b");
+    scene.awaitCommitted(2);
+    assertThat(DeadLetters.redrive(failingForA(builder(mode))).applied()).isEqualTo(1);
+    send(id, "b", "Happened", "b");
+    scene.awaitCommitted(3);
+    first.close();
+    send(id, "b", "Happened", "b");
+    send(UUID.randomUUID(), "b", "Happened", "b2");
+    send(id, "c", "Happened", "c");
+    scene.start(failingForA(builder(mode)));
+    scene.awaitCommitted(6);
+
+    assertThat(scene.effects()).containsExactly("b", "b2");
+    assertThat(reasons()).containsExactly("failed", "reused_id");
+    DeadLetters.redrive(scene.builder());
+    assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "b2", "c");
+  }
+
+  @Test
+  void should_compare_only_the_records_of_one_tenant() throws Exception {
+    send(id, "b", "Happened", "south");
+    RunningConsumer first = scene.start(withTenants());
+    scene.awaitCommitted(1);
+    first.close();
+    UUID second = UUID.randomUUID();
+    send(id, "c", "Happened", "north");
+    send(id, "b", "Happened", "south");
+    send(second, "a", "Happened", "north");
+    send(second, "d", "Happened", "south");
+    send(id, "e", "Happened", "north");
+    send(second, "f", "Happened", "north");
+    scene.start(withTenants());
+    scene.awaitCommitted(7);
+
+    assertThat(scene.effects()).containsExactly("south", "north", "south");
+    assertThat(stack.query("SELECT message_key || ' ' || reason FROM inbox_parked" + own()))
+        .containsExactlyInAnyOrder("a failed", "e reused_id", "f reused_id");
+  }
+
+  @Test
+  void should_give_the_id_to_the_record_that_comes_first_after_a_restore() throws Exception {
+    send(id, "a", "Happened", "a");
+    scene.start(scene.builder().context(message -> () -> {}));
+    scene.awaitCommitted(1);
+    stack.execute(
+        "DELETE FROM effect WHERE scene = '%s'; DELETE FROM inbox%s"
+            .formatted(scene.name(), own()));
+    send(id, "b", "Happened", "b");
+    send(id, "a", "Happened", "a");
+    scene.awaitCommitted(3);
+
+    assertThat(reasons()).containsExactly("reused_id");
+    DeadLetters.redrive(scene.builder());
+    assertThat(scene.effects()).containsExactly("b", "a");
   }
 
   @Test
@@ -167,6 +225,40 @@ class ReusedIdIT {
                 }
               });
     };
+  }
+
+  private InboxConsumer.Builder failingForA(InboxConsumer.Builder builder) {
+    return builder
+        .attempts(1)
+        .handler(
+            (connection, message) -> {
+              if ("a".equals(message.key())) {
+                throw new IllegalStateException();
+              }
+              scene.effect(connection, message);
+            });
+  }
+
+  /** A record's value names the schema of its tenant. */
+  private InboxConsumer.Builder withTenants() throws SQLException {
+    SchemaMigrator.migrate(stack.dataSource(), SchemaScripts.INBOX, "north");
+    SchemaMigrator.migrate(stack.dataSource(), SchemaScripts.INBOX, "south");
+    ThreadLocal<String> tenant = new ThreadLocal<>();
+    return failingForA(scene.builder())
+        .context(
+            message -> {
+              tenant.set(message.value());
+              return tenant::remove;
+            })
+        .transactions(
+            new TransactionRunner() {
+              @Override
+              public <T> T run(Work<T> work) throws Exception {
+                PGSimpleDataSource source = stack.dataSource();
+                source.setCurrentSchema(tenant.get() == null ? "public" : tenant.get() + ",public");
+                return new DataSourceRunner(source).run(work);
+              }
+            });
   }
 
   private void sendThreeKeys() {

@@ -14,7 +14,6 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Failures;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -293,7 +292,7 @@ public final class RecordProcessor {
     if (letter.record() instanceof Received.WithMessage record
         && settings.owners().claimForDeadLetter(record)
         && transactions.reusesId(record)) {
-      settings.owners().release(record, IdOwners.Claim.DEAD_LETTER);
+      settings.owners().releaseDeadLetter(record);
       return DeadLetter.reusedId(record);
     }
     return letter;

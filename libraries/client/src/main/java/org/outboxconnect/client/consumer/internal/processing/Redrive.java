@@ -26,6 +26,7 @@ import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailur
 import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Effects;
 import org.outboxconnect.client.consumer.internal.processing.transaction.HandlerTransactions;
+import org.outboxconnect.client.consumer.internal.processing.transaction.ReusedIdCheck;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Unhandled;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
@@ -200,7 +201,11 @@ public final class Redrive {
 
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
-    int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING).calls();
+    List<Received.WithMessage> identified = new ArrayList<>();
+    for (Received.WithMessage record : accepted) {
+      identified.add(ReusedIdCheck.identify(settings, connection, record));
+    }
+    int count = transactions.apply(connection, identified, Effects.BeforeHandler.NOTHING).calls();
     // The handler may have turned synchronous_commit off. Make sure that the commit still waits
     // until the transaction is flushed to disk.
     Backend.of(connection).requireDurableCommit();

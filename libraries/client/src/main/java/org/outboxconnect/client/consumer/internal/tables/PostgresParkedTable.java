@@ -11,6 +11,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.contract.internal.MovedOffsets;
@@ -136,6 +137,11 @@ final class PostgresParkedTable extends ParkedTable {
 
   private static final String COUNT = "SELECT count(*) FROM inbox_parked WHERE consumer = ?";
 
+  private static final String ID_OWNERS =
+      """
+      SELECT message_id, message_key FROM inbox_parked
+      WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' LIMIT ?""";
+
   private final PostgresSql sql;
 
   PostgresParkedTable(PostgresSql sql, ConsumerRows rows) {
@@ -162,6 +168,15 @@ final class PostgresParkedTable extends ParkedTable {
   @Override
   void move(RecordPosition stale) throws SQLException {
     sql.update(MOVE, rows.key(stale));
+  }
+
+  @Override
+  public List<IdOwners.StoredDeadLetter> idOwners() throws SQLException {
+    return sql.query(
+        ID_OWNERS,
+        row -> new IdOwners.StoredDeadLetter(row.getObject(1, UUID.class), row.getString(2)),
+        rows.consumer(),
+        IdOwners.CAPACITY);
   }
 
   @Override

@@ -10,9 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
+import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.contract.internal.Hex;
@@ -123,6 +125,15 @@ final class StandardParkedTable extends ParkedTable {
 
   private long parkedAt(RecordPosition row) throws SQLException {
     return sql.number("SELECT parked_at FROM " + table() + RECORD, rows.key(row)).orElse(0L);
+  }
+
+  @Override
+  public List<IdOwners.StoredDeadLetter> idOwners() throws SQLException {
+    return sql.query(
+        "SELECT message_id, message_key FROM %s WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' ORDER BY topic, partition_number, record_offset %s"
+            .formatted(table(), sql.dialect().limit(IdOwners.CAPACITY)),
+        row -> new IdOwners.StoredDeadLetter(UUID.fromString(row.getString(1)), row.getString(2)),
+        rows.consumer());
   }
 
   @Override

@@ -123,7 +123,9 @@ final class Lane {
               }
             });
     task.record().isOfTenant = !applied.isInOwnDatabase();
-    if (applied.accepted().isEmpty()) {
+    // A record that a redrive has applied under another identity has no row with its own ID. Like a
+    // filtered record, it must not become a predecessor, whose missing row would suggest a restore.
+    if (!applied.accepted().contains(task.record().readable())) {
       return Outcome.FILTERED;
     }
     return applied.calls() > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;

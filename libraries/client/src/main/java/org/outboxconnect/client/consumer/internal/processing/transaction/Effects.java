@@ -12,7 +12,6 @@ import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.InboxBatchHandler;
 import org.outboxconnect.client.UnreadablePayloadException;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
@@ -154,7 +153,7 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
 
     void releaseUnappliedIds() {
       for (Received.WithMessage record : fresh.subList(applied, fresh.size())) {
-        settings.owners().release(record, IdOwners.Claim.APPLIED);
+        settings.owners().releaseNew(record);
       }
     }
   }

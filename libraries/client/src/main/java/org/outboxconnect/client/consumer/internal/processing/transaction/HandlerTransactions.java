@@ -16,7 +16,6 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.consumer.internal.Failures;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
@@ -184,7 +183,7 @@ public final class HandlerTransactions {
 
   /** Ends the ownership of the IDs that a failed transaction has inserted. */
   private void releaseIds() {
-    handled.forEach(record -> settings.owners().release(record, IdOwners.Claim.APPLIED));
+    handled.forEach(record -> settings.owners().releaseNew(record));
     handled.clear();
   }
 

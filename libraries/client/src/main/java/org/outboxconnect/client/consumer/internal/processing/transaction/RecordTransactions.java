@@ -57,7 +57,7 @@ public final class RecordTransactions {
    * The result of a committed transaction.
    *
    * @param accepted the records that the application's message filter has accepted, which now have
-   *     an inbox row
+   *     an inbox row. Each has the identity under which the inbox has it
    * @param calls how many of the accepted records were new, and were given to the handler
    * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another
    *     database or schema
@@ -172,11 +172,13 @@ public final class RecordTransactions {
   private Applied applyIn(
       Connection connection,
       boolean hasContext,
-      List<Received.WithMessage> accepted,
+      List<Received.WithMessage> records,
       Guard guard,
       Finish finish)
       throws SQLException, HandlerFailure {
     guard.checkBeforeInsert(connection);
+    List<Received.WithMessage> accepted =
+        ReusedIdCheck.identifyRedriven(shared.settings(), connection, records);
     Effects.Result result =
         transactions.apply(connection, accepted, fresh -> guard.check(connection, fresh.size()));
     Received left = result.finished() < accepted.size() ? accepted.get(result.finished()) : null;
