@@ -68,6 +68,19 @@ class DeletedRecordsIT {
   }
 
   @Test
+  void should_hold_a_partition_that_was_empty_when_the_consumer_stopped() throws Exception {
+    RunningConsumer first = scene.start(scene.builder());
+    Wait.require("offset 0", Scene.PATIENCE, () -> scene.committed().containsKey(0));
+    first.close();
+    send(0, 0, 3);
+    deleteBefore(2);
+
+    awaitWaiting(scene.start(scene.builder()));
+
+    assertThat(scene.effects()).isEmpty();
+  }
+
+  @Test
   void should_hold_a_partition_whose_failed_record_is_deleted_before_its_retry() throws Exception {
     send(0, 0, 3);
     RunningConsumer running =
@@ -88,7 +101,7 @@ class DeletedRecordsIT {
 
     awaitWaiting(running);
     assertThat(scene.effects()).containsExactly("0");
-    assertThat(scene.committed()).isEqualTo(Map.of(0, 1L));
+    assertThat(scene.committed()).containsEntry(0, 1L);
   }
 
   @ParameterizedTest

@@ -73,7 +73,7 @@ class InboxConsumerIT {
                 }));
 
     handled.await();
-    assertThat(scene.committed()).isEmpty();
+    assertThat(scene.committed().getOrDefault(0, 0L)).isZero();
     goOn.countDown();
     scene.awaitCommitted(1);
     assertThat(scene.effects()).containsExactly("1");

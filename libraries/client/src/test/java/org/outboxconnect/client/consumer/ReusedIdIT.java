@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.client.consumer.Scene.header;
 
+import java.net.ConnectException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,30 @@ class ReusedIdIT {
 
     assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "c");
     assertThat(reasons()).isEmpty();
+  }
+
+  @Test
+  void should_keep_a_noticed_reuse_behind_a_waiting_key_across_a_restart() throws Exception {
+    send(UUID.randomUUID(), "z", "Happened", "z");
+    sendThreeKeys();
+    RunningConsumer first =
+        scene.start(
+            builder(Mode.PARALLEL)
+                .handler(
+                    (connection, message) -> {
+                      if ("z".equals(message.key())) {
+                        throw new ConnectException();
+                      }
+                      scene.effect(connection, message);
+                    }));
+    scene.awaitParked(2);
+    first.close();
+
+    scene.start(builder(Mode.PARALLEL));
+    scene.awaitCommitted(4);
+    DeadLetters.redrive(builder(Mode.PARALLEL));
+
+    assertThat(scene.effects()).containsExactlyInAnyOrder("z", "a", "b", "c");
   }
 
   @Test

@@ -117,9 +117,12 @@ final class Cursor {
     return isSettled() && (!isMirrored || hasProgress);
   }
 
-  /** Advances to the consumer's position, past transaction markers and aborted records. */
+  /**
+   * Advances to the consumer's position, past transaction markers and aborted records. An empty
+   * partition gets an offset too, which later shows whether Kafka has deleted unread records.
+   */
   void idleAt(long position) {
-    if (position > finishedTo) {
+    if (position > finishedTo || (committed == null && position == finishedTo)) {
       finishedTo = position;
       isCommitDue = true;
     }

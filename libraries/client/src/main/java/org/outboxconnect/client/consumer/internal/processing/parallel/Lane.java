@@ -174,6 +174,27 @@ final class Lane {
   }
 
   /**
+   * Dead-letters a record with a reused ID before its turn. Only this process knows that the ID is
+   * reused, so the partition's next owner would skip the record as a duplicate.
+   */
+  void deadLetterAhead(Task<Pending> task, HandlerFailure reusedId) {
+    processor.process(
+        task.record().record,
+        reusedId,
+        Counting.ON_FAILURE,
+        findParked(task),
+        RecordTransactions::requireDurable);
+    task.record().isDeadLetteredAhead = true;
+  }
+
+  private ParkedRecords findParked(Task<Pending> task) {
+    Received record = task.record().record;
+    Range range = new Range(record.raw().offset(), record.raw().offset() + 1);
+    return database.query(
+        tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
+  }
+
+  /**
    * Runs a record's turn: applies or dead-letters the first unfinished record of a partition, and
    * advances {@code inbox_progress}. Returns whether the record is a dead letter.
    *
@@ -184,13 +205,12 @@ final class Lane {
     stop.check();
     Pending pending = task.record();
     Received record = pending.record;
-    Range range = new Range(record.raw().offset(), record.raw().offset() + 1);
-    ParkedRecords parked =
-        database.query(
-            tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
-    // If the record already is a dead letter, send it again. Its row in inbox_parked does not prove
-    // that the dead-letter topic has the record.
-    topic.send(parked.redelivered(), stop);
+    ParkedRecords parked = findParked(task);
+    if (!pending.isDeadLetteredAhead) {
+      // If the record already is a dead letter, send it again. Its row in inbox_parked does not
+      // prove that the dead-letter topic has the record.
+      topic.send(parked.redelivered(), stop);
+    }
     HandlerFailure earlier = pending.failure;
     pending.failure = null;
     if (earlier != null
@@ -210,7 +230,10 @@ final class Lane {
           if (task.isNoted()) {
             tables.attempts().calls().delete(List.of(record));
           }
-          tables.progress().finish(Map.of(task.partition(), range.end()), any -> task.checkpoint());
+          tables
+              .progress()
+              .finish(
+                  Map.of(task.partition(), record.raw().offset() + 1), any -> task.checkpoint());
         });
     return parked.contains(record);
   }

@@ -325,6 +325,10 @@ final class Lanes {
         scheduler.finished(task, outcome);
       };
     } catch (HandlerFailure failure) {
+      if (failure.isReusedId()) {
+        lane.deadLetterAhead(task, failure);
+        return () -> scheduler.failed(task, now());
+      }
       return afterFailure(task, failure);
     }
   }

@@ -57,6 +57,9 @@ final class Pending {
    */
   boolean isOfTenant;
 
+  /** Whether this process has made the record a dead letter before its turn. */
+  boolean isDeadLetteredAhead;
+
   Pending(Received record, RecordHistory history) {
     this.record = record;
     hasStoredAttempts = history.state().attempts() > 0;
