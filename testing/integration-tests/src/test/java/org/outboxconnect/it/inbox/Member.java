@@ -29,7 +29,7 @@ final class Member implements InboxListener {
 
   // With parallel keys, several threads call the handler. The listener hears of a commit on the
   // thread that made the call, but a failure can be counted on another, so it goes by position.
-  private final ThreadLocal<Event> committing = new ThreadLocal<>();
+  private static final ThreadLocal<Event> COMMITTING = new ThreadLocal<>();
   private final Map<RecordPosition, Event> called = new ConcurrentHashMap<>();
 
   /**
@@ -89,7 +89,7 @@ final class Member implements InboxListener {
     called.put(position, event);
     handling.handle(connection, event);
     if (event.gate() == Gate.COMMITTED) {
-      committing.set(event);
+      COMMITTING.set(event);
     }
   }
 
@@ -114,7 +114,7 @@ final class Member implements InboxListener {
     if (duplicates > 0) {
       journal.note(subject.name(), Entry.REPEAT, null);
     }
-    handling.stopAt(Gate.COMMITTED, committing.get());
+    handling.stopAt(Gate.COMMITTED, COMMITTING.get());
   }
 
   @Override
