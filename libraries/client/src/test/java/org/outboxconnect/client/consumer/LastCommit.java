@@ -27,7 +27,11 @@ public final class LastCommit implements ConsumerInterceptor<byte[], byte[]> {
 
   @Override
   public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-    offsets.values().forEach(committed -> target.accept(committed.offset()));
+    // An empty partition gets the offset 0 at any time.
+    offsets.values().stream()
+        .mapToLong(OffsetAndMetadata::offset)
+        .filter(offset -> offset > 0)
+        .forEach(target);
   }
 
   @Override
