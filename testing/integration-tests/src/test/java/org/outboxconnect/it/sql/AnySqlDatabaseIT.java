@@ -22,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -520,6 +521,7 @@ abstract class AnySqlDatabaseIT {
       }
     }
     List<Integer> calls = new CopyOnWriteArrayList<>();
+    AtomicReference<InboxConsumer> running = new AtomicReference<>();
     InboxConsumer.Builder builder =
         consumer()
             .listener(
@@ -532,9 +534,15 @@ abstract class AnySqlDatabaseIT {
             .handler(
                 (connection, message) -> {
                   TestDatabase.effect(connection, message.value());
-                  Thread.sleep(message.value().equals("b") ? 200 : 0); // a slow remote call
+                  if (message.value().equals("b")) {
+                    Wait.require(
+                        "the end of the transaction's time",
+                        Duration.ofMinutes(1),
+                        () -> running.get().state().handlerTime().toMillis() > 200);
+                  }
                 });
-    try (AutoCloseable consumer = start(builder)) {
+    running.set(builder.build());
+    try (AutoCloseable consumer = start(running.get())) {
       awaitSettled(5, 1);
     }
     assertThat(calls).startsWith(1, 1);
@@ -714,7 +722,10 @@ abstract class AnySqlDatabaseIT {
   }
 
   AutoCloseable start(InboxConsumer.Builder builder) {
-    InboxConsumer consumer = builder.build();
+    return start(builder.build());
+  }
+
+  private AutoCloseable start(InboxConsumer consumer) {
     Future<?> running = threads.submit(consumer::run);
     return () -> {
       consumer.close();
