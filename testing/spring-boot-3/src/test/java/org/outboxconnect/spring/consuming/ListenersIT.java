@@ -229,7 +229,8 @@ class ListenersIT {
     faults.fail("e-recovers", ATTEMPTS - 1);
     faults.fail("plain e-recovers", ATTEMPTS - 1);
     faults.fail("e-failing", ALWAYS);
-    UUID id = topics.send(INVOICES, "OrderPlaced", "e-recovers");
+    topics.send(INVOICES, "OrderPlaced", "e-recovers");
+    UUID id = topics.send(INVOICES, "OrderPlaced", "e-duplicate");
     topics.send(INVOICES, id, "OrderPlaced", "e-duplicate", "{}", Map.of());
     topics.send(INVOICES, "OrderPlaced", "e-failing");
     topics.send(INVOICES, "OrderPlaced", "e-last");
@@ -241,7 +242,8 @@ class ListenersIT {
     WAIT.until(() -> rows("billing", "e-last") == 1 && parked("billing") == 1);
     assertThat(faults.failures("e-recovers")).isEqualTo(ATTEMPTS - 1);
     assertThat(rows("billing", "e-recovers")).isOne();
-    assertThat(rows("billing", "e-%")).isEqualTo(2);
+    assertThat(rows("billing", "e-duplicate")).isOne();
+    assertThat(rows("billing", "e-%")).isEqualTo(3);
     assertThat(topics.keys("billing.dead-letters")).containsExactly("e-failing");
 
     // The second listener of the group shares the dead-letter topic.
