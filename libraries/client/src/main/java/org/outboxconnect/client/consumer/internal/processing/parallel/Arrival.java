@@ -3,7 +3,7 @@ package org.outboxconnect.client.consumer.internal.processing.parallel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A polled record on its way into the {@link KeyScheduler}.
+ * A polled record that is about to be added to the {@link KeyScheduler}.
  *
  * @param needsTurn whether the record may run only in its turn, and not ahead. This is true if the
  *     record is unreadable or already a dead letter, if its key has a dead letter, or if its {@link
