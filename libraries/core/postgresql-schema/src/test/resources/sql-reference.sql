@@ -1,4 +1,5 @@
 -- The generated part of docs/reference/sql.md, from the catalog of a database with both schemas and admin/1_roles.sql.
+-- It omits private objects and columns, and the _append and _emit functions, which the page describes with _write.
 WITH described AS (
   SELECT objoid, objsubid, classoid, description ~ '^(Private|Part of)' AS is_private,
          regexp_replace(description, '[\w/.<>]*[_<](?:[\w/.<>]*[\w>])?', '`\&`', 'g') AS markdown
@@ -11,12 +12,18 @@ WITH described AS (
     (SELECT ' Granted to ' || string_agg(CASE grantee WHEN 0 THEN '`PUBLIC`' ELSE format('`%s`', grantee::regrole) END, ', ') || '.'
      FROM aclexplode(proacl) WHERE grantee <> proowner))
   FROM pg_proc LEFT JOIN described ON classoid = 'pg_proc'::regclass AND objoid = oid
-  WHERE pronamespace = 'public'::regnamespace
+  WHERE pronamespace = 'public'::regnamespace AND proname !~ '^outbox_(append|emit)(_bytes|_tombstone)?(_to)?$'
   UNION ALL
-  SELECT 'Tables and views', relname, is_private, concat(markdown, E'\n\n| Column | Type | Meaning |\n|---|---|---|', (
-    SELECT string_agg(format(E'\n| `%s` | %s | %s |', attname, format_type(atttypid, atttypmod), field.markdown), '' ORDER BY attnum)
+  SELECT 'Tables and views', relname, is_private, concat(markdown, (
+    SELECT concat(
+      E'\n\n| Column | Type | Meaning |\n|---|---|---|'
+        || string_agg(format(E'\n| `%s` | %s | %s |', attname, format_type(atttypid, atttypmod), field.markdown), '' ORDER BY attnum)
+           FILTER (WHERE field.markdown IS NOT NULL),
+      CASE count(field.markdown) WHEN 0 THEN E'\n\nIts columns are ' ELSE E'\n\nIt also has ' END
+        || string_agg(format('`%s` (%s)', attname, format_type(atttypid, atttypmod)), ', ' ORDER BY attnum)
+           FILTER (WHERE field.markdown IS NULL) || '.')
     FROM pg_attribute LEFT JOIN described AS field ON field.classoid = 'pg_class'::regclass AND field.objoid = attrelid AND field.objsubid = attnum
-    WHERE attrelid = oid AND attnum > 0 AND NOT attisdropped))
+    WHERE attrelid = oid AND attnum > 0 AND NOT attisdropped AND field.is_private IS NOT TRUE))
   FROM pg_class LEFT JOIN described ON classoid = 'pg_class'::regclass AND objoid = oid AND objsubid = 0
   WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v')
 ), entries AS (
@@ -24,9 +31,6 @@ WITH described AS (
   FROM objects WHERE is_private IS NOT TRUE GROUP BY section, name
 ), sections (section, body) AS (
   SELECT section, string_agg(entry, E'\n' ORDER BY starts_with(name, 'inbox'), name) FROM entries GROUP BY section
-  UNION ALL
-  SELECT 'Private objects', string_agg(format('`%s`', name), E',\n' ORDER BY name) || E'.\n' FROM objects WHERE is_private
 )
-SELECT replace(string_agg(format(E'\n## %s\n\n%s', section, body), '' ORDER BY section = 'Private objects', section),
-               'timestamp with time zone', 'timestamptz')
+SELECT replace(string_agg(format(E'\n## %s\n\n%s', section, body), '' ORDER BY section), 'timestamp with time zone', 'timestamptz')
 FROM sections
