@@ -12,6 +12,8 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.smt.OutboxGuard;
+import org.outboxconnect.smt.OutboxHeaders;
 import org.outboxconnect.testing.ReferencePage;
 
 /** Compares the committed reference page with the code, or writes it when asked to. */
@@ -31,19 +33,24 @@ class ReferencePagesTest {
         --db-password-ref '${dir:/etc/outbox/secrets:db-password}'
       ```
 
-      This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json), with the database's address and login filled in. To create it yourself, [give the workers the variables and the password file](../guides/connectors.md#worker-properties), and post that file to Connect.
+      This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json). You can also [post that file yourself](../guides/connectors.md).
 
       [Connector presets](connector-presets.md) explains each key. See also [`OutboxConverter`](OutboxConverter.md) and [`OutboxInterceptor`](OutboxInterceptor.md).
       """;
 
   static List<ReferencePage> pages() {
-    return List.of(
+    ReferencePage polling =
         new ReferencePage(
             PollingOutboxSource.class,
             "Source connector",
             PollingOutboxSource.OVERVIEW_DOC,
             EXAMPLE.formatted("polling"),
-            PollingConfig.CONFIG_DEF),
+            PollingConfig.CONFIG_DEF);
+    return List.of(
+        polling
+            .sharingKeysOf(OutboxHeaders.class, new OutboxHeaders<>().config())
+            .sharingKeysOf(OutboxGuard.class, new OutboxGuard<>().config())
+            .sharingKeysOf(OutboxCdcSource.class, new OutboxCdcSource().config()),
         new ReferencePage(
             OutboxCdcSource.class,
             "Source connector",

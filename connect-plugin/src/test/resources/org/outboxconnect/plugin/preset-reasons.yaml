@@ -1,44 +1,30 @@
 # The "Why" column of docs/reference/connector-presets.md, in the order of its rows. Links are relative to that page.
 cdc:
-  name: The connector's name, next to `config`. It must be unique in the Connect cluster, so each shard has its own.
-  connector.class: Reads the replication slot through Debezium, and checks that slot, publication and offset agree.
+  name: It must be unique in the Connect cluster.
+  connector.class: Reads the replication slot.
   tasks.max: A slot can be read by only one task.
   database.hostname: A config provider reference. The worker resolves it; the REST API shows the reference, never the value.
   database.port: See `database.hostname`.
   database.dbname: See `database.hostname`.
   database.user: See `database.hostname`.
   database.password: See `database.hostname`.
-  topic.prefix: Identifies the connector's offsets and names the heartbeat topic. If you change it, the connector no longer finds its offsets. Two connectors with one prefix share that topic, and wait for Debezium's JMX names at each start.
+  topic.prefix: Names the offsets and the heartbeat topic, so each connector needs its own. If you change it, the connector no longer finds its offsets.
   publication.name: The publication decides which outboxes are relayed. It also contains the heartbeat table.
   slot.name: Each connector needs a slot of its own.
   exactly.once.support: Rejects a worker that would send without Kafka transactions.
   transaction.boundary: Each poll is one Kafka transaction, which includes Connect's offset.
-  poll.interval.ms: >-
-    Without the [fast path](OutboxCdcSource.md), it limits how long the thread that reads the slot sleeps. Debezium's default adds half
-    a second of latency per event. [A lower value is faster but uses more CPU when idle](../development/rationale.md#why-pollintervalms75-and-maxbatchsize8).
-  max.batch.size: >-
-    The most events that the task takes at once. With exactly-once, it is the maximum size of a Kafka transaction. The fast path
-    and the direct reader raise it to at least 1,024. Otherwise it must be below `max.queue.size`, by default 8192.
+  poll.interval.ms: Without the [fast path](OutboxCdcSource.md#behaviour), a lower value is faster but uses more CPU when idle.
+  max.batch.size: With exactly-once, it limits the size of a Kafka transaction. Without the fast path or the direct reader, it must be below `max.queue.size`, by default 8192.
   reader: Decodes the WAL without Debezium's connector, [which takes less CPU time](../guides/connectors.md#the-direct-reader).
   producer.override.enable.idempotence: Connect disables idempotence by default. A request that is retried after a lost response would then be stored twice.
-  producer.override.linger.ms: >-
-    The producer's default adds up to 5 ms of latency. Waiting longer sends fewer, larger requests; during a backlog,
-    `OutboxCdcSource` does that by itself. With exactly-once it adds no latency, because each commit flushes the producer.
+  producer.override.linger.ms: Waiting adds latency, but sends fewer, larger requests. With exactly-once it adds none, because each commit flushes the producer.
   producer.override.batch.size: Connect sends one request at a time by default, so draining a backlog needs large batches.
-  producer.override.interceptor.classes: >-
-    Connect tells a task neither why a send has failed nor which topics exist. The relays need that to tell an
-    [outage](../operations/undeliverable-events.md#outages) from a bad event, and to find
-    [colliding topic names](../operations/undeliverable-events.md#colliding-topic-names). This key replaces the worker's
-    `producer.interceptor.classes`, so append those if it has any, for example for tracing.
+  producer.override.interceptor.classes: See [`OutboxInterceptor`](OutboxInterceptor.md). This key replaces the worker's interceptors, so append those.
   key.converter: Key, payload and headers are already strings. `JsonConverter` would quote them again.
-  value.converter: >-
-    Writes JSON as `StringConverter` does, and also [binary payloads and tombstones](record-format.md#value). With any other
-    converter, the outbox rejects those.
+  value.converter: With any other converter, the outbox rejects [binary payloads and tombstones](record-format.md#value).
   header.converter: See `key.converter`.
   predicates: Declares the predicate that `OutboxHeaders` and `EventRouter` use.
-  predicates.isOutboxInsert.type: >-
-    [`IsOutboxInsert`](IsOutboxInsert.md) recognises an outbox row by its schema. A predicate on the topic name would
-    silently stop matching when the name changes.
+  predicates.isOutboxInsert.type: See [`IsOutboxInsert`](IsOutboxInsert.md).
   transforms: >-
     The guard comes first, so that no other SMT sees an invalid event.
     `EventRouter` comes last because it removes columns that `OutboxHeaders` reads.
@@ -48,12 +34,12 @@ cdc:
     The default, `fail`, stops all events.
   transforms.headers.type: "[`OutboxHeaders`](OutboxHeaders.md) writes the event's ID, type and headers to the record headers."
   transforms.headers.predicate: Heartbeats (topic `__debezium-heartbeat.outbox`) and other records that are not outbox rows pass unchanged.
-  transforms.outbox.type: Debezium's `EventRouter` sets the record's topic, key and value. Do not set its `table.field.event.timestamp` to `created_at`, because it fails on `timestamptz`; use `created.at.header`.
+  transforms.outbox.type: Sets the record's topic, key and value.
   transforms.outbox.predicate: See `transforms.headers.predicate`.
-  transforms.outbox.table.field.event.key: The outbox column that becomes the record key. `EventRouter`'s default is a different name.
-  transforms.outbox.route.by.field: The outbox column that selects the topic. `EventRouter`'s default is a different name.
+  transforms.outbox.table.field.event.key: The column that becomes the record key.
+  transforms.outbox.route.by.field: The column that selects the topic.
   transforms.outbox.route.topic.replacement: One topic per aggregate type. This is not a config provider reference; those contain a colon.
-  topic.creation.default.replication.factor: Uses the broker's default, because a file cannot count the brokers. Kafka's own default is one replica, so set it to 3 if you have three brokers or more. `outboxctl install` does that for you, and `outboxctl doctor` fails on a topic with too few replicas.
+  topic.creation.default.replication.factor: Uses the broker's default, which is often one replica. Set it to 3 if you have three brokers or more, as `outboxctl install` does.
   topic.creation.default.partitions: Choose this before the first event. Adding partitions later moves keys to other partitions, which breaks their order.
   topic.creation.groups: Gives the heartbeat topic its own settings.
   topic.creation.heartbeat.include: Matches the heartbeat topic for any `topic.prefix`.
@@ -74,7 +60,7 @@ one-table-debezium:
   table.include.list: Keeps Debezium from reading the definitions of other tables, some of which fail its task. **Name each of your outbox tables here,** because Debezium silently skips the others.
   skipped.operations: Only inserts are events.
   tombstones.on.delete: Deleting an outbox row must not produce a record.
-  message.prefix.exclude.list: Keeps other applications' logical decoding messages out of Kafka. Without `(?s)`, a prefix that contains a line break would get through.
+  message.prefix.exclude.list: Keeps other applications' logical decoding messages out of Kafka.
   extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
   lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
   heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
@@ -83,9 +69,7 @@ one-table-debezium:
   max.batch.size: See `poll.interval.ms`.
   max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.
   errors.tolerance: With `all`, events are lost silently, because source connectors have no dead-letter queue.
-  errors.max.retries: >-
-    Retries indefinitely. Heartbeats do not reset the retry counter, so with a limit an idle connector would fail
-    permanently after that many dropped connections.
+  errors.max.retries: With a limit, an idle connector would fail permanently after that many dropped connections.
   event.processing.failure.handling.mode: With `warn` or `skip`, events are lost.
   event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
   producer.override.interceptor.classes: Only the connectors of Outbox Connect use the interceptor.
@@ -102,11 +86,6 @@ polling:
   connector.class: Queries the table instead of reading a replication slot.
   tasks.max: Tasks share the aggregates among themselves. You can change the number at any time.
   table: The name as you write it in SQL. Include the schema unless it is in the login role's `search_path`.
-  park.policy: >-
-    Preserves the order of an aggregate when one of its events cannot be sent; `pass` sends the later events anyway. If the
-    broker rejects an event that was not sent alone, later events that were already in flight still arrive before it. Keep
-    `payload.max.bytes` below the topics' size limit, so that the relay detects an oversized event first.
-  errors.tolerance: >-
-    An event that Kafka rejects is parked, not lost, because only an acknowledgement marks an event as published. With
-    `none`, the task fails instead.
+  park.policy: Later events of an aggregate wait behind a parked one, with [some exceptions](../guarantees.md#kafka-refuses-an-event-unexpectedly).
+  errors.tolerance: An event that Kafka rejects is parked, not lost. With `none`, the task fails instead.
   errors.log.enable: Logs each event that Kafka rejects.

@@ -24,13 +24,15 @@ class ReferencePagesTest {
           + " -Dsurefire.failIfNoSpecifiedTests=false -Doutbox.regenerate=true";
 
   static Stream<ReferencePage> pages() {
-    return Stream.of(
+    ReferencePage guard =
         new ReferencePage(
             OutboxGuard.class,
             "Transformation",
             OutboxGuard.OVERVIEW_DOC,
             ReferenceExamples.guard(),
-            new OutboxGuard<>().config()),
+            new OutboxGuard<>().config());
+    return Stream.of(
+        guard.sharingKeysOf(OutboxHeaders.class, new OutboxHeaders<>().config()),
         new ReferencePage(
             OutboxHeaders.class,
             "Transformation",

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param example Markdown text on how to use it
  * @param settings its keys
  * @param unknownKeys what happens to other keys
+ * @param shared the plugin whose page already has a key's section, by the text of that section
  */
 public record ReferencePage(
     Class<?> plugin,
@@ -29,12 +32,16 @@ public record ReferencePage(
     String overview,
     String example,
     ConfigDef settings,
-    String unknownKeys) {
+    String unknownKeys,
+    Map<String, String> shared) {
 
   private static final Path FOLDER =
       Path.of(System.getProperty("outbox.root"), "docs", "reference");
 
   private static final Pattern PROPERTIES = Pattern.compile("(?s)```properties\n(.*?)```");
+
+  /** The whole description of each key that has a fixed value. Such keys share one list. */
+  private static final String FIXED = "The connector sets this key. Omit it.";
 
   private static final String PAGE =
       """
@@ -56,6 +63,17 @@ public record ReferencePage(
 
       %s""";
 
+  /** A page that describes all of its keys itself. */
+  public ReferencePage(
+      Class<?> plugin,
+      String kind,
+      String overview,
+      String example,
+      ConfigDef settings,
+      String unknownKeys) {
+    this(plugin, kind, overview, example, settings, unknownKeys, Map.of());
+  }
+
   /** The page of a plugin that refuses every unknown key. */
   public ReferencePage(
       Class<?> plugin, String kind, String overview, String example, ConfigDef settings) {
@@ -66,6 +84,15 @@ public record ReferencePage(
         example,
         settings,
         "An unknown key is refused, with the nearest known one.");
+  }
+
+  /** This page, with a link to another plugin's page for each key that both define alike. */
+  public ReferencePage sharingKeysOf(Class<?> other, ConfigDef keys) {
+    Map<String, String> owners = new HashMap<>(shared);
+    for (ConfigKey key : keys.configKeys().values()) {
+      owners.putIfAbsent(section(key), other.getSimpleName());
+    }
+    return new ReferencePage(plugin, kind, overview, example, settings, unknownKeys, owners);
   }
 
   /**
@@ -111,8 +138,17 @@ public record ReferencePage(
       return "None. An unknown key is refused.\n";
     }
     StringBuilder text = new StringBuilder(unknownKeys + "\n");
-    settings.groups().forEach(group -> inGroup(group).forEach(key -> text.append(section(key))));
-    return text.toString();
+    StringJoiner fixed = new StringJoiner("", "\n### Keys that the connector sets\n\n", "");
+    for (String group : settings.groups()) {
+      for (ConfigKey key : inGroup(group)) {
+        if (FIXED.equals(key.documentation)) {
+          fixed.add("- `%s`: %s.\n".formatted(key.name, key.validator));
+        } else {
+          text.append(entry(key));
+        }
+      }
+    }
+    return text.append(fixed.setEmptyValue("")).toString();
   }
 
   private List<ConfigKey> inGroup(String group) {
@@ -120,6 +156,15 @@ public record ReferencePage(
         .filter(key -> group.equals(key.group))
         .sorted((a, b) -> Integer.compare(a.orderInGroup, b.orderInGroup))
         .toList();
+  }
+
+  private String entry(ConfigKey key) {
+    String owner = shared.get(section(key));
+    if (owner == null) {
+      return section(key);
+    }
+    String link = "[`%s`](%s.md#%s)".formatted(owner, owner, key.name.replace(".", ""));
+    return "\n### `%s`\n\nSee %s.\n".formatted(key.name, link);
   }
 
   private static String section(ConfigKey key) {

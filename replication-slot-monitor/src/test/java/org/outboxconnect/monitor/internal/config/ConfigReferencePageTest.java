@@ -31,9 +31,7 @@ class ConfigReferencePageTest {
         --connect http://connect.example.com:8083 --connector outbox
       ```
 
-      `--connect` is optional. Without `--connector`, the monitor uses the connectors whose host, port and database
-      equal the URL's. The presets use `${env:...}` placeholders for these, so name their connectors.
-      [The one-table setup](../operations/monitoring.md#in-the-one-table-setup) is an exception.
+      `--connect` is optional. The presets' connectors [must be named](#connect-clustersconnectors) with `--connector`.
 
       ## Database URLs
 
@@ -60,16 +58,20 @@ class ConfigReferencePageTest {
       ## File and environment
 
       Settings come from a YAML file (`--config FILE`) and from environment variables, which override the file.
-      [The example](../../replication-slot-monitor/example.yaml) shows every key. `N` in a variable name is a list index,
+      [The example](../../replication-slot-monitor/example.yaml) shows every key. In the headings below, `[]` marks a list. `N` in a variable name is a list index,
       starting at 0. Unknown keys and unknown `OUTBOX_MONITOR_` variables are errors. `--url` cannot be combined with
       `servers` in the file, nor `--connect` with `connect-clusters`.
 
       The file may have 1 MiB, 20 levels and 10,000 keys and values, but no anchors or tags. Its encoding is UTF-8, or UTF-16 with a byte order mark.
-      `--check-config` reports all problems, including unreadable secret files and an unwritable history directory.
+      `--check-config` reports all problems.
 
-      A duration is a number with `ms`, `s`, `m`, `h` or `d`, several of them as in `1h30m`, or ISO 8601. A size is in bytes, or a number with `kB`, `MB`,
+      A duration is a number with `ms`, `s`, `m`, `h` or `d`, several of them as in `1h30m`, or ISO 8601. Its range is 1s to 365d, unless stated. A size is in bytes, or a number with `kB`, `MB`,
       `GB` or `TB` (powers of ten), or `KiB`, `MiB`, `GiB` or `TiB` (powers of two).
       """;
+
+  /** What the introduction says once for all durations and sizes. */
+  private static final String IN_INTRODUCTION =
+      " from 1s to 365d| such as 90s or 5m| such as 16MB or 100GiB";
 
   @Test
   void should_equal_the_committed_page() throws java.io.IOException {
@@ -93,16 +95,15 @@ class ConfigReferencePageTest {
     return "\n| Key | Variable | Value | Default | Description |\n|---|---|---|---|---|\n"
         + ConfigLoader.catalog().stream()
             .filter(key -> key.path().matches(Pattern.quote(prefix) + "[\\w-]+"))
+            .filter(key -> !key.variable().isEmpty()) // A group has a section of its own.
             .map(key -> row(key.path().substring(prefix.length()), key))
             .collect(Collectors.joining());
   }
 
   private static String row(String name, Input.Key key) {
-    if (key.variable().isEmpty()) {
-      return "| `%s` | | %s | | See below. |\n".formatted(name, key.expected());
-    }
     String variable = key.variable().replace("_0", "_N");
+    String value = key.expected().replaceAll(IN_INTRODUCTION, "");
     return "| `%s` | `%s` | %s | %s | %s |\n"
-        .formatted(name, variable, key.expected(), key.fallback(), key.description());
+        .formatted(name, variable, value, key.fallback(), key.description());
   }
 }

@@ -31,20 +31,12 @@ class MetricsReferenceTest {
 
       <!-- Generated from the code by MetricsReferenceTest: change it there. -->
 
-      Served at `/metrics`, as OpenMetrics 1.0 if the client accepts it and else in Prometheus' text format. A scrape asks no
-      database: it shows what the newest polls found. The metrics about webhooks are in the same scrape and not on this page.
+      The monitor serves these at `/metrics`, in OpenMetrics 1.0 or Prometheus' text format, with [those about webhooks](replication-slot-monitor-api.md#webhook-messages).
 
-      - A value that is **unknown is absent**, never 0 and never NaN: hidden by a privilege, not on this version of the
-        server, or not there. `outbox_monitor_probe_success` shows which of the monitor's queries failed; its label `probe` names the query.
-      - A **state set** has one series for each state, with 1 for the one that holds and 0 for the others; the state is the
-        value of the label that has the metric's name. All of them are always there, so that a slot never vanishes when it
-        is lost.
-      - A server is **stale** when no poll has succeeded for three poll intervals. What was measured is absent from then on;
-        metrics marked "stays" keep their last value, so that an alert about a lost slot doesn't end when its server goes
-        down. Alert on `outbox_monitor_status_stale` as well.
-      - A server reached through several databases has its slots once, under the name whose database has the slot's outbox.
-      - Labels are bounded: `server`, `schema`, `table`, `connect_cluster` and `connector` by the configuration, `slot`,
-        `database` and `plugin` by the slots that there are, `task` by the connectors, the others by the code.
+      - An **unknown value is absent**, never 0 or NaN. `outbox_monitor_probe_success` shows which query has failed.
+      - A **state set** always has one series for each state, with 1 for the current one. The state is in the label that has the metric's name.
+      - A server is **stale** when no poll has succeeded for three intervals. Metrics marked "stays" then keep their last value, so also alert on `outbox_monitor_status_stale`.
+      - If you monitor several databases of a server, each slot appears once, under the database that has its outbox.
       """;
 
   @Test
