@@ -1,7 +1,7 @@
 name: Release
 
 # A tag such as v1.2.3 publishes the release's files and the documentation site.
-# docs/development/releasing.md lists the repository settings that this needs. Only the jobs that build nothing may write.
+# docs/development/testing.md lists the repository settings that this needs. Only the jobs that build nothing may write.
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
