@@ -1,4 +1,4 @@
-// Derives the sidebar from the manual's index. Each heading there is a section, and each table row is a page.
+// Derives the sidebar from the manual's index. Each heading there is a section, and each list item is a page.
 import { readdirSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { read, ROOT } from './repository.js';
@@ -7,7 +7,7 @@ import { read, ROOT } from './repository.js';
 
 const INDEX = '/docs/README.md';
 const RUNBOOK_INDEX = '/docs/runbooks/README.md';
-const ROW = /^\| \[(.+?)\]\((.+?)\)/gm;
+const ITEM = /^- \[(.+?)\]\((.+?)\)/gm;
 
 /** @returns {Item[]} */
 export function sidebar() {
@@ -17,9 +17,9 @@ export function sidebar() {
   return sections;
 }
 
-/** @param {string} text a heading and its table */
+/** @param {string} text a heading and its list */
 function section(text) {
-  const items = [...text.matchAll(ROW)].map(([, title, path]) => page(title, posix.join('/docs', path)));
+  const items = [...text.matchAll(ITEM)].map(([, title, path]) => page(title, posix.join('/docs', path)));
   return { text: text.split('\n')[0].trim(), collapsed: true, items };
 }
 
@@ -42,7 +42,7 @@ function requireEveryPage(sections) {
   const listed = [INDEX, ...links(sections)];
   const missing = pagesIn('/docs').filter((path) => !listed.includes(path));
   if (missing.length > 0) {
-    throw new Error(`The navigation lacks [${missing.join(', ')}]. [Hint: give each page a row in docs/README.md]`);
+    throw new Error(`The navigation lacks [${missing.join(', ')}]. [Hint: list each page in docs/README.md]`);
   }
 }
 
