@@ -1,6 +1,7 @@
 @import org.outboxconnect.diagnosis.internal.sample.*
 @import org.outboxconnect.diagnosis.internal.status.*
 @import org.outboxconnect.diagnosis.internal.watch.OutboxMode
+@import org.outboxconnect.storeadmin.internal.RelayStatus
 @param ServerOutbox outbox
 @param Overview page
 !{OutboxSample sample = outbox.outbox().sample();}
@@ -22,7 +23,7 @@
     @endif
     @template.figure("Rows that stayed", value = sample.kept().map(Format::rows).orElse(null))
     @if(relay != null && relay.isPolling())
-      @template.figure("Instances", value = relay.instances().isEmpty() ? "none" : String.join(", ", relay.instances()))
+      @template.figure("Instances", value = relay.instances().isEmpty() ? "none" : String.join(", ", relay.instanceNames()))
     @endif
     @if(relay != null)
       @template.figure("Parked", value = (relay.parked().estimated() ? "about " : "") + Human.count(relay.parked().count()))

@@ -18,7 +18,6 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerIdentity;
 import org.outboxconnect.diagnosis.internal.sample.ServerPosition;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
@@ -32,6 +31,7 @@ import org.outboxconnect.diagnosis.internal.sample.WalSender;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** What a poll sees, to be changed from look to look; it begins as a healthy slot of an outbox. */
 public final class Look {

@@ -22,6 +22,7 @@ import org.outboxconnect.stack.document.MotoServer;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 
 /**
@@ -265,10 +266,10 @@ final class StoreUpgrade {
   }
 
   private static void assertStatus(OutboxAdmin outbox, String owner, int waiting, int parked) {
-    OutboxAdmin.Status status = outbox.status();
-    assertThat(status.instances()).containsExactly(new OutboxAdmin.Instance(owner, 64));
+    RelayStatus status = outbox.status();
+    assertThat(status.instances()).containsExactly(new RelayStatus.Instance(owner, 64));
     assertThat(status.waiting()).as("waiting in %s", status).isEqualTo(waiting);
-    assertThat(status.parked()).as("parked in %s", status).isEqualTo(parked);
+    assertThat(status.parked().count()).as("parked in %s", status).isEqualTo(parked);
   }
 
   private static Event event(String aggregateId) {

@@ -26,6 +26,7 @@ import org.outboxconnect.operations.internal.cli.Terminal;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.Replays;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.storeadmin.internal.StoreUrl;
@@ -88,7 +89,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
     return new Result(out.toString(), out.toString() + err);
   }
 
-  OutboxAdmin.Status status() {
+  RelayStatus status() {
     return admin.outbox("outbox").status();
   }
 
@@ -133,7 +134,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
             .instanceName("one")
             .setting("payload.max.bytes", "5000")
             .start()) {
-      Wait.require("two parked events", TestStore.PATIENCE, () -> status().parked() == 2);
+      Wait.require("two parked events", TestStore.PATIENCE, () -> status().parked().count() == 2);
       assertThat(run(1, "status --max-delay 0s").text)
           .contains(
               "one (64 of 64 buckets)",
@@ -179,7 +180,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
     store.write(List.of(OutboxEvent.of(received.type, "a", "Changed", large)));
     try (OutboxRelay relay =
         TestStore.relay(store.url()).setting("payload.max.bytes", "5000").start()) {
-      Wait.require("a parked event", TestStore.PATIENCE, () -> status().parked() == 1);
+      Wait.require("a parked event", TestStore.PATIENCE, () -> status().parked().count() == 1);
       store.write(List.of(unwanted, OutboxEvent.of(received.type, "a", "Changed", large), valid));
       assertThat(run(0, "parked list --group", onCallUrl()).text)
           .containsPattern("record-size .* 1 +3 ");

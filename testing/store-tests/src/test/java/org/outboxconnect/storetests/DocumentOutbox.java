@@ -16,6 +16,7 @@ import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.TestEvent;
 
@@ -98,14 +99,14 @@ final class DocumentOutbox implements OutboxUnderTest {
 
   @Override
   public Status status() {
-    OutboxAdmin.Status status = admin.status();
+    RelayStatus status = admin.status();
     return new Status(
         status.waiting(),
-        status.parked(),
-        status.publishErrors(),
+        status.parked().count(),
+        status.errors().count(),
         status.instances().size(),
-        status.instances().stream().mapToInt(OutboxAdmin.Instance::buckets).sum(),
-        status.oldestAge());
+        status.instances().stream().mapToInt(RelayStatus.Instance::buckets).sum(),
+        status.maxEventAge());
   }
 
   /** A relay whose mark has failed may be between two leases. */

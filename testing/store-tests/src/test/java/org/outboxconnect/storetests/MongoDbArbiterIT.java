@@ -84,7 +84,7 @@ class MongoDbArbiterIT {
 
   private static String problemOf(StoreAdmin admin) {
     try {
-      return admin.outbox("outbox").status().lastError();
+      return admin.outbox("outbox").status().errors().last();
     } catch (StoreAdminException e) {
       return e.getMessage();
     }

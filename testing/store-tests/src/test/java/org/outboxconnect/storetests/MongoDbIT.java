@@ -166,7 +166,9 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
 
     try (OutboxRelay relay = relay().start()) {
       Wait.require(
-          "a parked event", TestStore.PATIENCE, () -> store.outbox().status().parked() == 1);
+          "a parked event",
+          TestStore.PATIENCE,
+          () -> store.outbox().status().parked().count() == 1);
       store.write(List.of(received.event("a"), received.event("b")));
       assertThat(received.await(1)).containsOnlyKeys("b");
     }
@@ -229,7 +231,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
       Wait.require(
           "parked events",
           TestStore.PATIENCE,
-          () -> store.outbox().status().parked() == ids.size());
+          () -> store.outbox().status().parked().count() == ids.size());
       ParkedEvents parked = store.outbox().parked();
       parked.discard(parked.list(null, 9).stream().map(ParkedEvents.Parked::id).toList());
       awaitNoBacklog();
@@ -255,7 +257,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
     old.put("created_at", Instant.now().minusSeconds(3_600));
     store.insert(UUID.randomUUID().toString(), old);
 
-    assertThat(store.outbox().status().delay()).isGreaterThanOrEqualTo(Duration.ofHours(1));
+    assertThat(store.outbox().status().relayDelay()).isGreaterThanOrEqualTo(Duration.ofHours(1));
     try (Stream<Item> oldest =
         store.events().pendingOfOldest(StoredForm.ALL_BUCKETS, false).stream()) {
       assertThat(oldest.map(item -> item.event().aggregateId())).hasSize(10_000).contains("a");
@@ -296,7 +298,7 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
     }
     try (OutboxRelay relay = relay().start()) {
       Wait.require(
-          "parked events", TestStore.PATIENCE, () -> store.outbox().status().parked() == 2);
+          "parked events", TestStore.PATIENCE, () -> store.outbox().status().parked().count() == 2);
     }
 
     try (OutboxRelay first = relay().start();

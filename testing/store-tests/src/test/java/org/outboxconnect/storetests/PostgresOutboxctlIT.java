@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.storeadmin.internal.StoreUrl;
 
@@ -54,9 +54,9 @@ class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
     store.write(List.of(received.event("a")));
     try (StoreAdmin monitor =
         StoreAdmin.of(StoreUrl.parse(urlOf("monitor"), null, null), TestStore.PATIENCE)) {
-      OutboxAdmin.Status status = monitor.outbox(monitor.outboxes().get(0)).status();
-      assertThat(status.relay().kind()).isEqualTo("polling");
-      assertThat(status.oldestAge()).isPositive();
+      RelayStatus status = monitor.outbox(monitor.outboxes().get(0)).status();
+      assertThat(status.relay()).isEqualTo("polling");
+      assertThat(status.maxEventAge()).isPositive();
     }
     assertThat(run(1, "status", urlOf("monitor")).text()).contains("grant pg_monitor");
   }

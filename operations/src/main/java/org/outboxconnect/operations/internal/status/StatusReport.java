@@ -17,6 +17,7 @@ import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
@@ -131,7 +132,7 @@ final class StatusReport {
 
   /** Finds the backlog of an outbox. */
   interface Backlogs {
-    Backlog of(String outbox, OutboxAdmin.Status status) throws SQLException;
+    Backlog of(String outbox, RelayStatus status) throws SQLException;
   }
 
   /**
@@ -149,33 +150,33 @@ final class StatusReport {
       Backlogs sizes,
       Causes causes)
       throws SQLException {
-    List<OutboxAdmin.Status> states = all.stream().map(OutboxAdmin::status).toList();
+    List<RelayStatus> states = all.stream().map(OutboxAdmin::status).toList();
     for (int i = 0; i < all.size(); i++) {
       String name = all.get(i).name();
-      OutboxAdmin.Status status = states.get(i);
-      OutboxAdmin.Relay relay = status.relay();
+      RelayStatus status = states.get(i);
       // If this outbox has no relay but another outbox has one, treat this outbox as an unused
       // spare, and do not report its missing relay. A spare is normal, because the migrations
       // always create the table named "outbox", even where only other outboxes are used.
-      boolean isSpare =
-          !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
+      boolean isSpare = !status.isSetUp() && states.stream().anyMatch(RelayStatus::isSetUp);
       Backlog backlog = sizes.of(name, status);
       addEstimates(name, backlog);
       outboxes.add(
           new OutboxRow(
               name,
-              relay.kind(),
+              status.relay(),
               isSpare ? List.of() : connectors.of(name),
-              status.instances().stream().map(Object::toString).toList(),
-              relay.reportsProgress() ? status.delay().truncatedTo(ChronoUnit.MILLIS) : null,
+              status.instanceNames(),
+              status.relayDelay() == null
+                  ? null
+                  : status.relayDelay().truncatedTo(ChronoUnit.MILLIS),
               backlog.pending(),
-              status.parked(),
-              relay.quarantined(),
-              relay.problemCode(),
+              status.parked().count(),
+              status.quarantined(),
+              status.problemCode(),
               backlog.tableBytes()));
       List<Finding> found = causes.explain(name, Failing.of(name, status, maxDelay));
       found.forEach(this::add);
-      if (!relay.reportsProgress() && !isSpare) {
+      if (status.relayDelay() == null && !isSpare) {
         note(
             name,
             "The delay is unknown, because no relay reports its progress",

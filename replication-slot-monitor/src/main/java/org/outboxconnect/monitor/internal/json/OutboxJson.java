@@ -4,9 +4,9 @@ import java.io.IOException;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.OutboxStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** Writes the JSON fields of an outbox. */
 record OutboxJson(Fields fields) {

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.ServerOutbox;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** Metrics about outbox tables. */
 final class TableMetrics {

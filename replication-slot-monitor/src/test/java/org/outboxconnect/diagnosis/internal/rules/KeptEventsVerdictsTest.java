@@ -13,9 +13,9 @@ import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** Faults of a slot, with a schema that keeps each event's row and with an older one. */
 class KeptEventsVerdictsTest {
@@ -120,6 +120,7 @@ class KeptEventsVerdictsTest {
         problemCode,
         List.of(),
         "",
-        keepsRows ? new RelayStatus.Pending(0L, 16_384L) : null);
+        keepsRows ? new RelayStatus.Pending(0L, 16_384L) : null,
+        true);
   }
 }

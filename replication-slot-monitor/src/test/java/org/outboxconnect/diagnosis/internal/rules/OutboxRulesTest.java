@@ -15,12 +15,12 @@ import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.OutboxStatuses;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.monitor.Scene;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 class OutboxRulesTest {
 
@@ -168,7 +168,8 @@ class OutboxRulesTest {
             code,
             List.of(),
             "",
-            new RelayStatus.Pending(0L, 16_384L));
+            new RelayStatus.Pending(0L, 16_384L),
+            true);
     OutboxSample outbox = outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status);
 
     List<Diagnosis> found =
@@ -203,7 +204,8 @@ class OutboxRulesTest {
             null,
             List.of(),
             "",
-            new RelayStatus.Pending(0L, 16_384L));
+            new RelayStatus.Pending(0L, 16_384L),
+            true);
     OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status);
 
     assertThat(
@@ -247,7 +249,8 @@ class OutboxRulesTest {
         null,
         List.of(),
         "",
-        new RelayStatus.Pending(0L, 16_384L));
+        new RelayStatus.Pending(0L, 16_384L),
+        true);
   }
 
   private static OutboxSample outbox(OutboxMode mode, WaitingRows rows, RelayStatus status) {

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.monitor.Scene;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** A slot that needs a spill, and one that keeps moving while nothing is delivered. */
 class SpillVerdictsTest {
@@ -74,6 +74,7 @@ class SpillVerdictsTest {
         null,
         List.of(),
         "",
-        new RelayStatus.Pending(0L, 16_384L));
+        new RelayStatus.Pending(0L, 16_384L),
+        true);
   }
 }

@@ -23,7 +23,6 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerIdentity;
 import org.outboxconnect.diagnosis.internal.sample.ServerPosition;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
@@ -34,6 +33,7 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.sample.WalDirectory;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** A server with its slots; up, a primary, and seen 4 seconds ago unless told otherwise. */
 public final class ServerBuilder {
@@ -152,7 +152,8 @@ public final class ServerBuilder {
             null,
             List.of(),
             "",
-            new RelayStatus.Pending(0L, 16_384L));
+            new RelayStatus.Pending(0L, 16_384L),
+            true);
     OutboxSample sample =
         new OutboxSample(
             new OutboxWatch("public", table, OutboxMode.POLLING, null, null),

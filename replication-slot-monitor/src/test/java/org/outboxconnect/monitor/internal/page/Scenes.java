@@ -15,7 +15,6 @@ import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.ConnectorStatus;
 import org.outboxconnect.diagnosis.internal.status.Look;
@@ -26,6 +25,7 @@ import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.status.Statuses;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** Statuses whose outbox is diagnosed by the real rules from a row of {@code outbox_status}. */
 final class Scenes {
@@ -68,7 +68,8 @@ final class Scenes {
         null,
         List.of(),
         "",
-        new RelayStatus.Pending(count, 16_384L));
+        new RelayStatus.Pending(count, 16_384L),
+        true);
   }
 
   private static MonitorStatus scene(RelayStatus row, List<DeadLetters> rows, String state) {

@@ -61,6 +61,7 @@ import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** What the writer, the inbox, the consumer and the migrations must do on every SQL database. */
 @Timeout(180)
@@ -653,7 +654,7 @@ abstract class AnySqlDatabaseIT {
                   .outbox("outbox")
                   .status()
                   .instances()
-                  .equals(List.of(new OutboxAdmin.Instance("first", 64))));
+                  .equals(List.of(new RelayStatus.Instance("first", 64))));
     }
     other.start().close();
   }

@@ -352,7 +352,7 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
                 assertThat(
                         Duration.between(Sql.instant(Long.parseLong(micros)), Instant.now()).abs())
                     .isLessThan(Duration.ofMinutes(3)));
-    assertThat(database.admin.outbox("outbox").status().oldestAge())
+    assertThat(database.admin.outbox("outbox").status().maxEventAge())
         .isPositive()
         .isLessThan(Duration.ofMinutes(3));
   }

@@ -95,7 +95,7 @@ class MySqlRelayIT extends MySqlFamilyRelayIT {
       Wait.require(
           "the other event",
           TestDatabase.PATIENCE,
-          () -> outbox.status().waiting() == 1 && outbox.status().parked() == 1);
+          () -> outbox.status().waiting() == 1 && outbox.status().parked().count() == 1);
       assertThat(outbox.parked().list(null, 1).get(0).reason()).isEqualTo("record-size");
 
       Files.createFile(folder.path().resolve("fill"));

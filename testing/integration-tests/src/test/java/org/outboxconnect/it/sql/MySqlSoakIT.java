@@ -38,7 +38,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
@@ -164,7 +164,7 @@ class MySqlSoakIT {
                     .outbox("outbox")
                     .status()
                     .instances()
-                    .equals(List.of(new OutboxAdmin.Instance("relay-" + (1 - relay), 64))));
+                    .equals(List.of(new RelayStatus.Instance("relay-" + (1 - relay), 64))));
         signal("-CONT", relay);
       }
       case KILL_SERVER, RESTART_SERVER -> {

@@ -30,6 +30,7 @@ import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.TestEvent;
 
@@ -209,14 +210,14 @@ final class SqlOutbox implements OutboxUnderTest {
 
   @Override
   public Status status() {
-    OutboxAdmin.Status status = admin.status();
+    RelayStatus status = admin.status();
     return new Status(
         status.waiting(),
-        status.parked(),
-        status.publishErrors(),
+        status.parked().count(),
+        status.errors().count(),
         status.instances().size(),
-        status.instances().stream().mapToInt(OutboxAdmin.Instance::buckets).sum(),
-        status.oldestAge());
+        status.instances().stream().mapToInt(RelayStatus.Instance::buckets).sum(),
+        status.maxEventAge());
   }
 
   @Override

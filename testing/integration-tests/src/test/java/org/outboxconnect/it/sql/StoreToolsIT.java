@@ -110,11 +110,11 @@ class StoreToolsIT {
       Wait.require(
           "the error",
           TestDatabase.PATIENCE,
-          () -> database.admin.outbox("outbox").status().publishErrors() > 0);
+          () -> database.admin.outbox("outbox").status().errors().count() > 0);
       Wait.require(
           "the parked event",
           TestDatabase.PATIENCE,
-          () -> database.admin.outbox("outbox").status().parked() > 0);
+          () -> database.admin.outbox("outbox").status().parked().count() > 0);
       assertThat(outboxctl(1, "status"))
           .contains(
               "one (64 of 64 buckets)", "parked in all", "dead-lettered", "--url mysql://tester@")

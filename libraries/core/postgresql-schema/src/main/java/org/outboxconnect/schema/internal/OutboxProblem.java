@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * A problem that {@code outbox_status} reports.
@@ -47,20 +47,11 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Whether the problem is a fault of the slot or publication. From V37 on, the connector delivers
-   * from the table while such a fault lasts, so no event is lost.
-   */
-  public boolean isAboutSlot() {
-    return code.startsWith("slot_") || code.startsWith("publication_");
-  }
-
-  /**
    * Whether the problem concerns only a topic. The relay then keeps working, but cannot write to
    * that topic, so the topic's events have to wait.
    */
   public boolean isAboutTopic() {
-    return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
-        .contains(code);
+    return RelayStatus.isAboutTopic(code);
   }
 
   /** Formats an outboxctl command, in backticks, for use in advice to an operator. */

@@ -5,7 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * A running polling relay of an outbox. Relays share their work by dividing the aggregates into
@@ -58,9 +58,9 @@ public record RelayInstance(String application, int buckets) {
   }
 
   /** Converts this relay to the form in which the administrative interface reports it. */
-  public OutboxAdmin.Instance instance() {
+  public RelayStatus.Instance instance() {
     String name = isEmbedded() ? application.substring(CONNECTOR.length() + 1) : application;
-    return new OutboxAdmin.Instance(name.equals(CONNECTOR) ? "a Connect task" : name, buckets);
+    return new RelayStatus.Instance(name.equals(CONNECTOR) ? "a Connect task" : name, buckets);
   }
 
   @Override

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Administers one outbox.
@@ -29,7 +28,7 @@ public interface OutboxAdmin extends Installable {
   String name();
 
   /** Reads the outbox's current state. This is fast, however many events are stored. */
-  Status status();
+  RelayStatus status();
 
   /** Gives access to the outbox's parked events. */
   ParkedEvents parked();
@@ -81,90 +80,6 @@ public interface OutboxAdmin extends Installable {
    *     that consumer in the header {@code outboxReplayFor}
    */
   Replay replay(Selection selection, UUID id, @Nullable String consumer);
-
-  /**
-   * The state of an outbox. In an SQL database, ages are measured with the database's clock. In a
-   * document store, they are measured with the clock of the machine that reads the status.
-   *
-   * @param waiting the number of unpublished events, counted up to 100,000 in an SQL database, and
-   *     up to 10,000 in a document store. With a CDC relay, it is the larger of the pending rows
-   *     and the held events, and is an estimate above 10,000.
-   * @param oldestAge the age of the oldest unpublished event, not counting the events that are
-   *     being replayed. It is zero if there is no such event
-   * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind
-   *     a parked event still count
-   * @param oldestParked the oldest parked event; null if none is parked, or if the login lacks the
-   *     privilege to read it
-   * @param lastErrorAge the age of the last publish error; null if there has been none
-   * @param instances the running relays, each with the number of its buckets
-   */
-  record Status(
-      long waiting,
-      Duration oldestAge,
-      Duration delay,
-      long parked,
-      ParkedEvents.@Nullable Parked oldestParked,
-      long publishErrors,
-      String lastError,
-      @Nullable Duration lastErrorAge,
-      List<Instance> instances,
-      Relay relay) {
-
-    /** Creates the status of an outbox that can only be polled. */
-    public Status(
-        long waiting,
-        Duration oldestAge,
-        Duration delay,
-        long parked,
-        ParkedEvents.@Nullable Parked oldestParked,
-        long publishErrors,
-        String lastError,
-        @Nullable Duration lastErrorAge,
-        List<Instance> instances) {
-      this(
-          waiting,
-          oldestAge,
-          delay,
-          parked,
-          oldestParked,
-          publishErrors,
-          lastError,
-          lastErrorAge,
-          instances,
-          new Relay("polling", true, true, 0, null, List.of()));
-    }
-  }
-
-  /**
-   * How an outbox is relayed.
-   *
-   * @param kind the kind of relay: {@code polling}, {@code cdc} or {@code unknown}. The value is
-   *     {@code switching} while the outbox moves between polling and CDC
-   * @param isSetUp false if no relay has registered for the outbox yet, and no publication has
-   *     included it
-   * @param reportsProgress whether the relay reports how far it has published. If it does not,
-   *     {@link Status#delay} is unknown
-   * @param problemCode the code of the outbox's problem, such as {@code slot_missing}, or null if
-   *     there is no problem. If there is a problem, the first entry of {@code findings} describes
-   *     it, and has the rule name {@code outbox-problem}
-   * @param findings the findings that are specific to the outbox's kind of store, such as a
-   *     possible gap on PostgreSQL
-   */
-  record Relay(
-      String kind,
-      boolean isSetUp,
-      boolean reportsProgress,
-      long quarantined,
-      @Nullable String problemCode,
-      List<Finding> findings) {}
-
-  /** A running polling relay, and the number of buckets whose events it publishes. */
-  record Instance(String name, int buckets) {
-    @Override
-    public String toString() {
-      return "%s (%d of 64 buckets)".formatted(name, buckets);
-    }
-  }
 
   /**
    * A filter for events. An event is selected if it matches all components of this record that are

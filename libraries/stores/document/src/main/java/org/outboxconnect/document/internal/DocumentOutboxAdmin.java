@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.RecordedReplays;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 import org.outboxconnect.storeadmin.internal.Replays;
 
@@ -102,7 +103,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   @Override
-  public Status status() {
+  public RelayStatus status() {
     SharedState state = call(SharedState::read);
     List<Item> waiting = backlog();
     List<ParkedEvents.Parked> parked =
@@ -110,19 +111,20 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     Set<String> parkedIds =
         parked.stream().map(ParkedEvents.Parked::id).collect(Collectors.toSet());
     Duration oldest = oldestAge(waiting, item -> true);
-    return new Status(
+    return RelayStatus.polled(
+        name,
         waiting.size(),
         oldest,
         parked.isEmpty()
             ? oldest
             : oldestAge(waiting, item -> !parkedIds.contains(item.event().id())),
-        parked.size(),
-        parked.isEmpty() ? null : parked.get(0),
-        state.publishErrors,
-        state.lastError,
-        state.publishErrors == 0 ? null : age(state.lastErrorAt),
+        RelayStatus.Parked.of(parked.size(), parked),
+        new RelayStatus.Errors(
+            state.publishErrors,
+            state.lastError,
+            state.publishErrors == 0 ? null : age(state.lastErrorAt)),
         running(state).stream()
-            .map(relay -> new Instance(relay.instance, relay.buckets.size()))
+            .map(relay -> new RelayStatus.Instance(relay.instance, relay.buckets.size()))
             .toList());
   }
 

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Computes how long the events of an outbox have waited for their relay. The time comes from the

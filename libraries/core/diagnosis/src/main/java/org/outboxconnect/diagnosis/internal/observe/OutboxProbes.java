@@ -13,9 +13,9 @@ import org.outboxconnect.diagnosis.internal.observe.RegistryProbe.Registered;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Samples the outboxes that the monitor's configuration lists, and those that were discovered in

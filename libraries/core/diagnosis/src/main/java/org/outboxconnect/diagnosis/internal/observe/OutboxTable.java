@@ -12,10 +12,10 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics.Blocker;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** The queries with which the monitor samples one outbox's table. */
 record OutboxTable(String schema, String table) {

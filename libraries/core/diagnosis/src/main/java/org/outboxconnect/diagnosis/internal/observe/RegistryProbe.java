@@ -10,13 +10,12 @@ import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
-import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, for
@@ -150,35 +149,7 @@ final class RegistryProbe {
   }
 
   private static Registered registered(Schema home, Row row) throws SQLException {
-    OutboxProblem problem = row.problemOrNull();
-    RelayStatus status =
-        new RelayStatus(
-            home.quoted(),
-            row.text("outbox_table"),
-            row.text("relay"),
-            row.texts("slots"),
-            row.ageOrNull("max_event_seconds"),
-            row.ageOrNull("delay_seconds"),
-            row.ageOrNull("heartbeat_seconds"),
-            new RelayStatus.Parked(
-                row.number("parked_events"),
-                row.text("parked_event_id"),
-                row.text("parked_reason"),
-                row.flag("parked_events_estimated")),
-            new RelayStatus.Errors(
-                row.number("publish_errors"),
-                row.text("last_publish_error"),
-                row.ageOrNull("error_seconds")),
-            row.number("quarantined_events"),
-            problem == null ? null : problem.text(),
-            row.textOrNull("possible_gap"),
-            problem == null ? null : problem.code(),
-            row.instances("instances"),
-            home.roleSuffix(),
-            row.flag("keeps_rows")
-                ? new RelayStatus.Pending(
-                    row.numberOrNull("pending_count"), row.numberOrNull("table_size"))
-                : null);
+    RelayStatus status = row.status(home.quoted(), home.roleSuffix());
     // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of
     // relay as "cdc" or "polling", use that kind. An outbox of the kind "unknown" counts as CDC if
     // its table is in the publication. An outbox of the kind "switching" counts as CDC if its table
@@ -188,7 +159,7 @@ final class RegistryProbe {
     boolean cdc =
         status.isCdc()
             || (!status.isPolling()
-                && row.flag("published")
+                && status.isPublished()
                 && (row.flag("has_slot") || status.relay().equals("unknown")));
     return new Registered(
         new OutboxWatch(

@@ -9,8 +9,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
-import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.schema.internal.admin.PostgresStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Reads the current row of a result. The methods whose names end in {@code OrNull} return null for
@@ -62,17 +62,9 @@ final class Row {
     return List.of((String[]) result.getArray(column).getArray());
   }
 
-  /**
-   * Returns a description of each relay instance in the column. The query must select that column
-   * with {@link RelayInstance#column}.
-   */
-  List<String> instances(String column) throws SQLException {
-    return RelayInstance.read(result, column).stream().map(Object::toString).toList();
-  }
-
-  /** Reads the problem that this row of {@code outbox_status} reports; null if it reports none. */
-  @Nullable OutboxProblem problemOrNull() throws SQLException {
-    return OutboxProblem.read(result);
+  /** Reads a row of {@link PostgresStatus#query}. */
+  RelayStatus status(String home, String roleSuffix) throws SQLException {
+    return PostgresStatus.read(home, roleSuffix, result);
   }
 
   /** Reads an LSN, which the query returns as its {@code numeric} distance from {@code 0/0}. */

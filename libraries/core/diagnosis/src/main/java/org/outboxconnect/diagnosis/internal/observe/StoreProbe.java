@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.checkup.StoreStatus;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -14,12 +13,8 @@ import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.Surroundings;
-import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
-import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
-import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 import org.outboxconnect.storeadmin.internal.StoreUrl;
@@ -43,7 +38,9 @@ final class StoreProbe implements AutoCloseable {
     try {
       StoreAdmin store = connected();
       List<OutboxSample> outboxes =
-          store.outboxes().stream().map(name -> sample(name, store.outbox(name).status())).toList();
+          store.outboxes().stream()
+              .map(name -> OutboxSample.of(schema(), store.outbox(name).status()))
+              .toList();
       if (outboxes.isEmpty() && !store.inbox().isInstalled()) {
         return Reading.unknown(
             Reason.FAILED,
@@ -95,17 +92,6 @@ final class StoreProbe implements AutoCloseable {
    */
   private String schema() {
     return server.toString().replaceFirst(".*[/:]", "");
-  }
-
-  private OutboxSample sample(String table, OutboxAdmin.Status status) {
-    return new OutboxSample(
-        new OutboxWatch(schema(), table, OutboxMode.POLLING, null, null),
-        absent(),
-        absent(),
-        Reading.known(
-            new WaitingRows(Math.min(status.waiting(), WaitingRows.LIMIT), status.oldestAge())),
-        StoreStatus.of(table, status),
-        null);
   }
 
   private Reading<List<DeadLetters>> deadLetters(InboxAdmin inbox) {

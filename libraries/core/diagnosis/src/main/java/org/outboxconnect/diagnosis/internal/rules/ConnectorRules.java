@@ -11,7 +11,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * The monitor's rules that use what Kafka Connect reports about a connector. They detect faults of

@@ -3,7 +3,7 @@ package org.outboxconnect.diagnosis.internal.rules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Explains why the events of an outbox are late.
@@ -94,7 +94,7 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
       return late("no relay is polling the outbox", List.of(START_A_RELAY));
     }
     return late(
-        "it is polled by " + String.join(", ", status.instances()),
+        "it is polled by " + String.join(", ", status.instanceNames()),
         List.of(
             "Check that those instances still run, because a killed one stays listed for a while",
             "Read their logs, and check that the brokers run and accept their topics"));

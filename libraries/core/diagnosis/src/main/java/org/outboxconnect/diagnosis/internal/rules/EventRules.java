@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /** Diagnoses the events of an outbox that its relay has parked, quarantined, failed on or lost. */
 record EventRules(RelayStatus status, Thresholds limits, Commands commands) {

@@ -16,9 +16,9 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Diagnoses one outbox.
@@ -40,6 +40,17 @@ public record OutboxRules(
     Thresholds limits,
     @Nullable ConnectSample connector,
     Commands commands) {
+
+  /** Prepares to diagnose an outbox from its status alone, without its slots or its connector. */
+  public static OutboxRules of(RelayStatus status, Thresholds limits) {
+    return new OutboxRules(
+        OutboxSample.of("", status),
+        status.maxEventAge(),
+        List.of(),
+        limits,
+        null,
+        Commands.UNKNOWN);
+  }
 
   /** The age of the oldest undelivered event; null if unknown. */
   public @Nullable Duration oldest() {
@@ -310,7 +321,7 @@ public record OutboxRules(
         NEEDS_REPAIR,
         isWarning ? Severity.WARNING : Severity.CRITICAL,
         problem.text().replaceFirst("\\.$", ""),
-        problem.isAboutSlot() && !status.keepsRows()
+        status.hasSlotProblem() && !status.keepsRows()
             ? "To repair it, run " + commands.upgrade(status)
             : "To repair it, " + problem.remedy(commands.forRemedy(status)),
         "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"

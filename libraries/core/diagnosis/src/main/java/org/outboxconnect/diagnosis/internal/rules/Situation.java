@@ -15,12 +15,12 @@ import org.outboxconnect.diagnosis.internal.history.Unpublished;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.diagnosis.internal.watch.Expectations;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Everything that the monitor's rules need to know in order to diagnose one existing slot. A

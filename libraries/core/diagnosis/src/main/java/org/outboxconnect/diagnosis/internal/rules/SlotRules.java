@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * The monitor's rules that detect faults of a slot or its publication. These rules apply whether or

@@ -100,4 +100,30 @@ public record Thresholds(
           Duration.ofMinutes(2),
           Duration.ofMinutes(2),
           Duration.ofMinutes(1));
+
+  /** Returns a copy with which events count as late exactly when they are older than the limit. */
+  public Thresholds withMaxDelay(Duration limit) {
+    return new Thresholds(
+        silentWarning,
+        silentCritical,
+        inactiveWarning,
+        inactiveCritical,
+        limit.compareTo(waitingCritical) > 0 ? limit : waitingCritical,
+        limit,
+        transactionWarning,
+        giantInfo,
+        giantWarning,
+        trendWindow,
+        shortestTrend,
+        gapFor,
+        exhaustionCritical,
+        exhaustionWarning,
+        retainedWarningBytes,
+        horizonWarning,
+        horizonCritical,
+        checkpointStalled,
+        roleChangeGrace,
+        unusedWarning,
+        limit);
+  }
 }

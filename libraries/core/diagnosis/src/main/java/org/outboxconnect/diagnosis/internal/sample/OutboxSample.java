@@ -1,12 +1,15 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * The data that the monitor has read about one outbox in one poll.
@@ -29,6 +32,23 @@ public record OutboxSample(
     Reading<WaitingRows> waiting,
     @Nullable RelayStatus status,
     @Nullable PossibleGap gap) {
+
+  /** Creates the sample of an outbox of which only the status was read. */
+  public static OutboxSample of(String schema, RelayStatus status) {
+    String slot = status.isPolling() || status.slots().isEmpty() ? null : status.slots().get(0);
+    String why = "only PostgreSQL has it";
+    return new OutboxSample(
+        new OutboxWatch(
+            schema, status.table(), slot == null ? OutboxMode.POLLING : OutboxMode.CDC, slot, null),
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, why),
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, why),
+        Reading.known(
+            new WaitingRows(
+                Math.min(status.waiting(), WaitingRows.LIMIT),
+                Objects.requireNonNullElse(status.maxEventAge(), Duration.ZERO))),
+        status,
+        null);
+  }
 
   /** Returns a copy with the given possible gap. */
   public OutboxSample withGap(@Nullable PossibleGap found) {

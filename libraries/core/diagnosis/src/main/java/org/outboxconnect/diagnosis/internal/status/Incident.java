@@ -11,7 +11,7 @@ import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * A finding together with the other findings that it causes.

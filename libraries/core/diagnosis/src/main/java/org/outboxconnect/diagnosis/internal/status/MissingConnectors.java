@@ -10,7 +10,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.rules.ConnectorRules;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Reports connectors that are missing. A connector counts as missing if Kafka Connect has no

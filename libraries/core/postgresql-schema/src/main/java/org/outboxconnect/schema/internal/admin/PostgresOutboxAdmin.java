@@ -7,6 +7,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.sql.internal.PostgresExpiry;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods
@@ -39,7 +40,7 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   @Override
-  public Status status() {
+  public RelayStatus status() {
     return database.call(new PostgresStatus(database, table)::read);
   }
 

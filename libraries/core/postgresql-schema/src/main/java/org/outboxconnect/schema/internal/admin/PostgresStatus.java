@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
@@ -14,9 +13,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 import org.outboxconnect.schema.internal.SchemaPart;
-import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.internal.OutboxAdmin;
-import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
@@ -33,7 +30,8 @@ public record PostgresStatus(PostgresClient database, String table) {
    */
   private static final String HOMES =
       """
-      SELECT pronamespace::regnamespace::text FROM pg_catalog.pg_class AS class, pg_catalog.pg_proc AS function
+      SELECT pronamespace::regnamespace::text, coalesce(substring(pg_catalog.pg_get_userbyid(proowner) FROM '^outbox_owner(_[a-z0-9_]+)$'), '')
+      FROM pg_catalog.pg_class AS class, pg_catalog.pg_proc AS function
       WHERE class.oid = pg_catalog.to_regclass(?) AND proname = 'outbox_read_status' AND pronargs = 0 AND 'possible_gap' = ANY (proargnames)
         AND has_function_privilege(function.oid, 'EXECUTE')
         AND has_schema_privilege(pronamespace, 'USAGE') AND (proowner = relowner OR pg_catalog.pg_function_is_visible(function.oid))
@@ -63,17 +61,6 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * Counts the unpublished rows, up to a limit. The limit is written as a subquery, so that the
-   * planner does not know its value. The planner then prefers to read the rows through the index on
-   * the column {@code position}.
-   */
-  private static final String WAITING =
-      """
-      SELECT count(*) FROM (
-        SELECT FROM %s WHERE published_at IS NULL AND position >= ? ORDER BY position LIMIT (SELECT 100000)) AS waiting
-      """;
-
-  /**
    * Returns a row if the SQL function {@code outbox_first_waiting} exists, can be trusted, and may
    * be executed by this role. Any role can create a function with this name, so the function is
    * trusted only if it has the same owner as the outbox.
@@ -84,6 +71,8 @@ public record PostgresStatus(PostgresClient database, String table) {
       WHERE function.oid = pg_catalog.to_regprocedure(?) AND class.oid = pg_catalog.to_regclass(?) AND proowner = relowner
         AND prosecdef AND pg_catalog.has_function_privilege(function.oid, 'EXECUTE')
       """;
+
+  private record Home(String schema, String roleSuffix) {}
 
   /**
    * Returns the query for the status of all outboxes that are registered in the schema {@code
@@ -122,11 +111,17 @@ public record PostgresStatus(PostgresClient database, String table) {
     return Duration.ofMillis(Math.max(0, Math.round(seconds * 1000)));
   }
 
-  OutboxAdmin.Status read() throws SQLException {
-    for (String home : database.query(HOMES, row -> row.getString(1), table)) {
-      List<OutboxAdmin.Status> found =
-          database.query(query(home) + "WHERE c.oid = ?::regclass", row -> read(home, row), table);
+  RelayStatus read() throws SQLException {
+    for (Home candidate :
+        database.query(HOMES, row -> new Home(row.getString(1), row.getString(2)), table)) {
+      String home = candidate.schema();
+      List<RelayStatus> found =
+          database.query(
+              query(home) + "WHERE c.oid = ?::regclass",
+              row -> read(home, candidate.roleSuffix(), row),
+              table);
       if (!found.isEmpty()) {
+        database.requireSupported(SchemaPart.OUTBOX, home);
         return found.get(0);
       }
     }
@@ -137,129 +132,41 @@ public record PostgresStatus(PostgresClient database, String table) {
             .formatted(Installations.role("monitor")));
   }
 
-  private OutboxAdmin.Status read(String home, ResultSet row) throws SQLException {
-    database.requireSupported(SchemaPart.OUTBOX, home);
+  /** Reads the current row of {@link #query}. */
+  public static RelayStatus read(String home, String roleSuffix, ResultSet row)
+      throws SQLException {
     OutboxProblem problem = OutboxProblem.read(row);
-    String relay = row.getString("relay");
-    String name = row.getString("outbox_table");
-    boolean isSetUp =
-        !relay.equals("unknown")
-            || row.getString("possible_gap") != null
-            || row.getBoolean("published");
-    return new OutboxAdmin.Status(
-        relay.equals("polling") && mayRead(name, "published_at") && mayRead(name, "position")
-            ? database.number(
-                WAITING.formatted(name), firstWaiting(database.connection(), home, name))
-            : waitingUnderCdc(home, row),
-        age(row.getDouble("max_event_seconds")),
-        age(row.getDouble("delay_seconds")),
-        row.getLong("parked_events"),
-        row.getLong("parked_events") == 0 ? null : oldestParked(home, row),
-        row.getLong("publish_errors"),
-        requireNonNullElse(row.getString("last_publish_error"), ""),
-        row.getObject("error_seconds") == null ? null : age(row.getDouble("error_seconds")),
+    return new RelayStatus(
+        home,
+        row.getString("outbox_table"),
+        row.getString("relay"),
+        List.of((String[]) row.getArray("slots").getArray()),
+        ageOrNull(row, "max_event_seconds"),
+        ageOrNull(row, "delay_seconds"),
+        ageOrNull(row, "heartbeat_seconds"),
+        new RelayStatus.Parked(
+            row.getLong("parked_events"),
+            requireNonNullElse(row.getString("parked_event_id"), ""),
+            requireNonNullElse(row.getString("parked_reason"), ""),
+            row.getBoolean("parked_events_estimated")),
+        new RelayStatus.Errors(
+            row.getLong("publish_errors"),
+            requireNonNullElse(row.getString("last_publish_error"), ""),
+            ageOrNull(row, "error_seconds")),
+        row.getLong("quarantined_events"),
+        problem == null ? null : problem.text(),
+        row.getString("possible_gap"),
+        problem == null ? null : problem.code(),
         RelayInstance.read(row, "instances").stream().map(RelayInstance::instance).toList(),
-        new OutboxAdmin.Relay(
-            relay,
-            isSetUp,
-            row.getObject("delay_seconds") != null,
-            row.getLong("quarantined_events"),
-            problem == null ? null : problem.code(),
-            findings(home, row, problem)));
+        roleSuffix,
+        row.getBoolean("keeps_rows")
+            ? new RelayStatus.Pending(
+                row.getObject("pending_count", Long.class), row.getObject("table_size", Long.class))
+            : null,
+        row.getBoolean("published"));
   }
 
-  private boolean mayRead(String name, String column) throws SQLException {
-    return database.holds("SELECT has_column_privilege(to_regclass(?), ?, 'SELECT')", name, column);
-  }
-
-  /**
-   * Returns the larger of the pending rows and the held events. Their sum would count a held {@code
-   * RETAINED} event twice, because its row stays pending.
-   */
-  private long waitingUnderCdc(String home, ResultSet row) throws SQLException {
-    return Math.max(row.getLong("pending_count"), heldEvents(home));
-  }
-
-  private long heldEvents(String home) throws SQLException {
-    String function = home + ".outbox_count_held";
-    if (database.holds(
-        "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')",
-        function + "(regclass, text[])")) {
-      return database.number(
-          "SELECT %s(?::regclass, '{parked, queued, topic_denied, topic_missing}'::text[])"
-              .formatted(function),
-          table);
-    }
-    return 0;
-  }
-
-  /**
-   * Reads the details of the oldest parked event, or returns null if they cannot be read. The
-   * details come from the polling relay's table of parked events, or from {@code outbox_held}. The
-   * monitor's role may not read event IDs from the polling relay's table, so this method takes the
-   * ID from the status row.
-   */
-  private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
-      throws SQLException {
-    String id = status.getString("parked_event_id");
-    Queries.RowMapper<ParkedEvents.Parked> mapper =
-        row ->
-            new ParkedEvents.Parked(
-                id,
-                table,
-                status.getString("parked_reason"),
-                row.getInt(1),
-                row.getTimestamp(2).toInstant(),
-                row.getTimestamp(3).toInstant());
-    String sql =
-        "SELECT attempts, first_at, last_at FROM %s WHERE (state = 'parked') IS TRUE %s LIMIT 1";
-    String parked = status.getString("outbox_table").replaceFirst("(\"?)$", "_parked$1");
-    String held = home + ".outbox_held";
-    List<ParkedEvents.Parked> found =
-        mayRead(parked, "first_at")
-            ? database.query(sql.formatted(parked, "ORDER BY first_at"), mapper)
-            : List.of();
-    if (found.isEmpty() && mayRead(held, "first_at")) {
-      found = database.query(sql.formatted(held, "AND event_id = ?::uuid"), mapper, id);
-    }
-    return found.isEmpty() ? null : found.get(0);
-  }
-
-  private List<Finding> findings(String home, ResultSet row, @Nullable OutboxProblem problem)
-      throws SQLException {
-    List<Finding> findings = new ArrayList<>();
-    if (problem != null) {
-      boolean readsTable = problem.isAboutSlot() && row.getBoolean("keeps_rows");
-      findings.add(
-          new Finding(
-              !readsTable,
-              "outbox-problem",
-              table,
-              problem.text(),
-              readsTable
-                  ? "No event is lost: the connector delivers from the table, with a higher latency"
-                  : consequence(problem),
-              problem.remedy()));
-    }
-    if (row.getString("possible_gap") != null) {
-      findings.add(
-          new Finding(
-              true,
-              "possible-gap",
-              table,
-              "Events may be lost: " + row.getString("possible_gap"),
-              "Consumers may never receive them",
-              "write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
-                  .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
-    }
-    return findings;
-  }
-
-  private static String consequence(OutboxProblem problem) {
-    return switch (problem.code()) {
-      case "rows_unsettled" -> "Delivered rows stay pending, and delivery can stop";
-      case "relay_unknown" -> "No row is deleted or marked, so the outbox grows";
-      default -> "Some or all events are not delivered";
-    };
+  private static @Nullable Duration ageOrNull(ResultSet row, String seconds) throws SQLException {
+    return row.getObject(seconds) == null ? null : age(row.getDouble(seconds));
   }
 }

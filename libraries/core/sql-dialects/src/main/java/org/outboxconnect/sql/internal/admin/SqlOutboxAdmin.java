@@ -11,14 +11,15 @@ import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.RecordedReplays;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
+import org.outboxconnect.storeadmin.internal.RelayStatus.Errors;
+import org.outboxconnect.storeadmin.internal.RelayStatus.Instance;
 import org.outboxconnect.storeadmin.internal.Replays;
 
 /** Administers one outbox table of an SQL database. */
 final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
 
   private static final int MAX_COUNTED = 100_000;
-
-  private record Errors(long count, String last, @Nullable Duration age) {}
 
   SqlOutboxAdmin(SqlAdmin admin, Table table) {
     super(admin, table, false);
@@ -35,7 +36,7 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
   }
 
   @Override
-  public Status status() {
+  public RelayStatus status() {
     List<ParkedEvents.Parked> oldestParked = parked().list(null, 1);
     return admin.call(
         sql -> {
@@ -59,18 +60,18 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
                   .stream()
                   .findFirst()
                   .orElse(new Errors(0, "", null));
-          return new Status(
+          return RelayStatus.polled(
+              table.toString(),
               sql.number(
                       "SELECT count(*) FROM (SELECT position %s%s) waiting"
                           .formatted(unpublished + order, sql.dialect().limit(MAX_COUNTED)))
                   .orElseThrow(),
               age(sql.number(oldest + first).orElse(now), now),
               age(sql.number(oldest + notParked + first).orElse(now), now),
-              sql.number("SELECT count(*) " + SqlParkedEvents.from(table)).orElseThrow(),
-              oldestParked.isEmpty() ? null : oldestParked.get(0),
-              errors.count,
-              errors.last,
-              errors.age,
+              RelayStatus.Parked.of(
+                  sql.number("SELECT count(*) " + SqlParkedEvents.from(table)).orElseThrow(),
+                  oldestParked),
+              errors,
               sql.query(
                   "SELECT r.instance, count(*) FROM %s r JOIN %s b ON b.session_id = r.session_id WHERE r.expires_at > ? GROUP BY r.session_id, r.instance ORDER BY 1"
                       .formatted(table.with("relay"), table.with("bucket")),

@@ -240,7 +240,7 @@ final class Installation {
           requireNonNull(jdbc.getDataSource()),
           properties.quotedTable(),
           Duration.ofSeconds(10),
-          outbox -> outbox.status().relay().isSetUp());
+          outbox -> outbox.status().isSetUp());
     } catch (SQLException | StoreAdminException unreadable) {
       return true;
     }

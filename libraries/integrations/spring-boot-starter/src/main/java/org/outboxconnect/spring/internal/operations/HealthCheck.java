@@ -6,9 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.outboxconnect.diagnosis.internal.checkup.StoreStatus;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
-import org.outboxconnect.diagnosis.internal.rules.StatusRules;
+import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.ConsumerStates;
@@ -16,6 +16,7 @@ import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 import org.springframework.beans.factory.BeanFactory;
 
@@ -100,21 +101,21 @@ final class HealthCheck {
       details.put("problem", "Table %s does not exist".formatted(outbox.name()));
       return false;
     }
-    OutboxAdmin.Status status = outbox.status();
-    OutboxAdmin.Relay relay = status.relay();
-    details.put("relay", relay.kind());
-    if (relay.reportsProgress() || status.waiting() > 0) {
-      details.put("maxEventAgeSeconds", status.oldestAge().toSeconds());
+    RelayStatus status = outbox.status();
+    details.put("relay", status.relay());
+    Duration age = status.maxEventAge();
+    if (age != null && (status.relayDelay() != null || status.waiting() > 0)) {
+      details.put("maxEventAgeSeconds", age.toSeconds());
     }
-    if (relay.problemCode() != null) {
+    if (status.problem() != null && status.problemCode() != null) {
       details.put(
           "problem",
-          !relay.isSetUp() && relay.problemCode().equals("slot_missing")
+          !status.isSetUp() && status.problemCode().equals("slot_missing")
               ? "Events stay in the table until the first installation of a relay. Set outbox.relay.enabled=true, or run outboxctl install (docs/guides/install.md)."
-              : relay.findings().get(0).problem());
-      details.put("problemCode", relay.problemCode());
+              : status.problem());
+      details.put("problemCode", status.problemCode());
     }
-    Map<String, String> findings = findings(outbox.name(), status);
+    Map<String, String> findings = findings(status);
     if (!findings.isEmpty()) {
       details.put("findings", findings);
     }
@@ -126,12 +127,10 @@ final class HealthCheck {
    * reports the problem. The result omits the finding that the outbox needs a repair, because the
    * health detail {@code problem} already reports that.
    */
-  private static Map<String, String> findings(String table, OutboxAdmin.Status status) {
+  private static Map<String, String> findings(RelayStatus status) {
     Map<String, String> findings = new LinkedHashMap<>();
-    status.relay().findings().forEach(found -> findings.put(found.rule(), found.problem()));
-    findings.remove(FindingKind.NEEDS_REPAIR.rule());
-    new StatusRules(StoreStatus.of(table, status))
-        .all()
+    OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
+        .filter(found -> found.kind() != FindingKind.NEEDS_REPAIR && !found.kind().isUnknown())
         .forEach(found -> findings.put(found.kind().rule(), found.cause()));
     return findings;
   }

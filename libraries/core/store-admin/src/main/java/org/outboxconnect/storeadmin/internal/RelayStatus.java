@@ -1,12 +1,14 @@
-package org.outboxconnect.diagnosis.internal.sample;
+package org.outboxconnect.storeadmin.internal;
 
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
- * One row of {@code outbox_status}; docs/reference/sql.md describes the columns.
+ * The status of an outbox in any store. On PostgreSQL, it is one row of {@code outbox_status},
+ * whose columns docs/reference/sql.md describes. In an SQL database, ages are measured with the
+ * database's clock. In a document store, they are measured with the clock of the machine that reads
+ * the status.
  *
  * @param home the quoted schema of the outbox functions; empty outside PostgreSQL
  * @param table the table's quoted name, with its schema
@@ -28,7 +30,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param pending the outbox's pending rows; null outside PostgreSQL, and on a schema before V37
+ * @param pending the outbox's pending rows; null on a PostgreSQL schema before V37
+ * @param isPublished whether a PostgreSQL publication includes the table
  */
 public record RelayStatus(
     String home,
@@ -44,14 +47,44 @@ public record RelayStatus(
     @Nullable String problem,
     @Nullable String possibleGap,
     @Nullable String problemCode,
-    List<String> instances,
+    List<Instance> instances,
     String roleSuffix,
-    @Nullable Pending pending) {
+    @Nullable Pending pending,
+    boolean isPublished) {
 
   /** Copies the lists. */
   public RelayStatus {
     slots = List.copyOf(slots);
     instances = List.copyOf(instances);
+  }
+
+  /** Creates the status of an outbox in a store that can only be polled. */
+  public static RelayStatus polled(
+      String table,
+      long waiting,
+      Duration maxEventAge,
+      Duration relayDelay,
+      Parked parked,
+      Errors errors,
+      List<Instance> instances) {
+    return new RelayStatus(
+        "",
+        table,
+        "polling",
+        List.of(),
+        maxEventAge,
+        relayDelay,
+        null,
+        parked,
+        errors,
+        0,
+        null,
+        null,
+        null,
+        instances,
+        "",
+        new Pending(waiting, null),
+        false);
   }
 
   /**
@@ -62,7 +95,15 @@ public record RelayStatus(
    * @param reason why the oldest event is parked
    * @param estimated whether the count is an estimate
    */
-  public record Parked(long count, String oldestId, String reason, boolean estimated) {}
+  public record Parked(long count, String oldestId, String reason, boolean estimated) {
+
+    /** Creates an exact count, with the details of the first event of the list. */
+    public static Parked of(long count, List<ParkedEvents.Parked> oldestFirst) {
+      return oldestFirst.isEmpty()
+          ? new Parked(count, "", "", false)
+          : new Parked(count, oldestFirst.get(0).id(), oldestFirst.get(0).reason(), false);
+    }
+  }
 
   /**
    * Publish errors.
@@ -76,10 +117,34 @@ public record RelayStatus(
   /**
    * The rows that the relay has neither deleted nor marked as published.
    *
-   * @param rows how many, estimated above 10,000; null if unknown
+   * @param rows how many; null if unknown. PostgreSQL estimates a number above 10,000. Counting
+   *     stops at 100,000 in the other SQL databases, and at 10,000 in a document store
    * @param tableBytes the size of the whole table, with its indexes and partitions; null if unknown
    */
   public record Pending(@Nullable Long rows, @Nullable Long tableBytes) {}
+
+  /** A running polling relay, and the number of buckets whose events it publishes. */
+  public record Instance(String name, int buckets) {
+    @Override
+    public String toString() {
+      return "%s (%d of 64 buckets)".formatted(name, buckets);
+    }
+  }
+
+  /** Describes each of the {@link #instances}. */
+  public List<String> instanceNames() {
+    return instances.stream().map(Instance::toString).toList();
+  }
+
+  /** The number of pending rows; 0 if it is unknown. */
+  public long waiting() {
+    return pending == null || pending.rows() == null ? 0 : pending.rows();
+  }
+
+  /** Whether a relay has ever registered for the outbox, or a publication has included it. */
+  public boolean isSetUp() {
+    return !relay.equals("unknown") || possibleGap != null || isPublished;
+  }
 
   /**
    * Whether every event's row stays until Kafka has acknowledged the event, as it does from V37 on.
@@ -91,10 +156,13 @@ public record RelayStatus(
 
   /** Whether a fault of the slot or publication makes the connector deliver from the table. */
   public boolean readsTable() {
-    return keepsRows()
-        && problem != null
-        && problemCode != null
-        && new OutboxProblem(problemCode, problem).isAboutSlot();
+    return keepsRows() && hasSlotProblem();
+  }
+
+  /** Whether the problem is a fault of the slot or publication. */
+  public boolean hasSlotProblem() {
+    return problemCode != null
+        && (problemCode.startsWith("slot_") || problemCode.startsWith("publication_"));
   }
 
   /** Whether the relay is {@code OutboxCdcSource}. */
@@ -104,9 +172,12 @@ public record RelayStatus(
 
   /** Whether events are waiting because the relay cannot write to their topic. */
   public boolean waitsForTopic() {
-    return problem != null
-        && problemCode != null
-        && new OutboxProblem(problemCode, problem).isAboutTopic();
+    return problemCode != null && isAboutTopic(problemCode);
+  }
+
+  /** Whether a problem with this code concerns only a topic, so that the relay keeps working. */
+  public static boolean isAboutTopic(String problemCode) {
+    return problemCode.startsWith("topic_");
   }
 
   /**
