@@ -45,7 +45,6 @@
     <module>connect-plugin</module>
     <module>scripts/packaging/store-archives</module>
     <module>libraries/integrations/test-kit</module>
-    <module>libraries/core/database-url</module>
     <module>libraries/core/diagnosis</module>
     <module>libraries/bom</module>
     <module>operations/scan</module>
@@ -337,11 +336,6 @@
       <dependency>
         <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-connect-plugin</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.outboxconnect</groupId>
-        <artifactId>outbox-database-url</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -105,16 +105,6 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-relay-sql</artifactId>
       <exclusions>
         <exclusion>

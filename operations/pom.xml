@@ -71,7 +71,7 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
+      <artifactId>outbox-store-admin</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

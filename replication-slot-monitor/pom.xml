@@ -29,7 +29,7 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
+      <artifactId>outbox-store-admin</artifactId>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>

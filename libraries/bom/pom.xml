@@ -37,11 +37,6 @@
       </dependency>
       <dependency>
         <groupId>org.outboxconnect</groupId>
-        <artifactId>outbox-database-url</artifactId>
-        <version>${revision}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-diagnosis</artifactId>
         <version>${revision}</version>
       </dependency>

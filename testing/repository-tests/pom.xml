@@ -175,11 +175,6 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-scan</artifactId>
       <scope>test</scope>
     </dependency>

@@ -25,7 +25,13 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-database-url</artifactId>
+      <artifactId>outbox-event-contract</artifactId>
+    </dependency>
+
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-test-support</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -37,10 +37,6 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>${outbox.root}/libraries/core/database-url/target/outbox-database-url-${project.version}.jar</source>
-      <fileMode>0644</fileMode>
-    </file>
-    <file>
       <source>${outbox.root}/libraries/stores/document/target/outbox-relay-document-${project.version}.jar</source>
       <fileMode>0644</fileMode>
     </file>

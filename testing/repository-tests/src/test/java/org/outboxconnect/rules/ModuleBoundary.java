@@ -96,7 +96,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.junit.jupiter.api..",
               "org.assertj..",
               "org.awaitility.."),
-          of("libraries/core/store-admin", STORE_ADMIN, URLS),
+          of("libraries/core/store-admin", STORE_ADMIN + " " + URLS),
           of("libraries/core/sql-dialects", SQL, STORE_ADMIN),
           of(
               "libraries/stores/sql",
@@ -210,7 +210,6 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           POSTGRESQL_STORE,
                           RELAY))
                   .toList()),
-          of("libraries/core/database-url", "org.outboxconnect.internal.."),
           of(
               "libraries/core/diagnosis",
               DIAGNOSIS,
