@@ -30,7 +30,7 @@
     <module>libraries/relay</module>
     <module>libraries/stores/postgresql</module>
     <module>libraries/stores/sql</module>
-    <module>testing/store-contract</module>
+    <module>testing/stores/store-contract</module>
     <module>libraries/core/postgresql-schema</module>
     <module>libraries/client</module>
     <module>libraries/integrations/client-micrometer</module>
@@ -52,14 +52,14 @@
     <module>replication-slot-monitor</module>
     <module>examples/demo</module>
     <module>examples/document-stores</module>
-    <module>testing/cdc-simulation</module>
-    <module>testing/store-tests</module>
+    <module>connect-plugin/simulation</module>
+    <module>testing/stores/store-tests</module>
     <module>testing/repository-tests</module>
     <module>testing/benchmarks</module>
     <module>testing/compatibility</module>
     <module>testing/integration-tests</module>
-    <module>testing/spring-boot-3</module>
-    <module>testing/spring-boot-4</module>
+    <module>testing/frameworks/spring-boot-3</module>
+    <module>testing/frameworks/spring-boot-4</module>
     <module>examples</module>
   </modules>
 
@@ -127,7 +127,7 @@
     <!-- The last that is open source: 5 has a licence of its own. -->
     <liquibase.version>4.33.0</liquibase.version>
     <spring-boot.version>3.5.16</spring-boot.version>
-    <!-- Also the version of the parent of testing/spring-boot-4. -->
+    <!-- Also the version of the parent of testing/frameworks/spring-boot-4. -->
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, and of jOOQ for JDK 17. -->
     <spring.version>6.2.19</spring.version>
@@ -1073,8 +1073,8 @@
       <id>ci</id>
       <modules>
         <!-- Not in the default build, which would have to download Quarkus and another Spring Boot. -->
-        <module>testing/quarkus</module>
-        <module>testing/spring-boot-oldest</module>
+        <module>testing/frameworks/quarkus</module>
+        <module>testing/frameworks/spring-boot-oldest</module>
       </modules>
       <properties>
         <test.excludedGroups>extended,soak</test.excludedGroups>

@@ -11,7 +11,7 @@
 
   <artifactId>outbox-spring-boot-starter</artifactId>
   <name>Outbox Connect: Spring Boot starter</name>
-  <description>One jar for Spring Boot 3.3 to 4. Its integration tests are in testing/spring-boot-3.</description>
+  <description>One jar for Spring Boot 3.3 to 4. Its integration tests are in testing/frameworks/spring-boot-3.</description>
 
   <properties>
     <module.name>org.outboxconnect.spring</module.name>

@@ -89,7 +89,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "javax.net",
               "org.slf4j.."),
           of(
-              "testing/store-contract",
+              "testing/stores/store-contract",
               "org.outboxconnect.storecontract..",
               "org.outboxconnect.client",
               "org.apache.kafka..",

@@ -28,7 +28,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @EnabledIfSystemProperty(
     named = "outbox.test.springBoot",
     matches = "3\\.[0-4]\\..*",
-    disabledReason = "runs in testing/spring-boot-oldest")
+    disabledReason = "runs in testing/frameworks/spring-boot-oldest")
 @SuppressWarnings({"unchecked", "FutureReturnValueIgnored"})
 class OldestBootIT {
 

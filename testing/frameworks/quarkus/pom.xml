@@ -6,7 +6,7 @@
     <groupId>org.outboxconnect</groupId>
     <artifactId>outbox-parent</artifactId>
     <version>${revision}</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
   <artifactId>outbox-quarkus-tests</artifactId>

@@ -6,12 +6,12 @@
     <groupId>org.outboxconnect</groupId>
     <artifactId>outbox-parent</artifactId>
     <version>${revision}</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
   <artifactId>outbox-spring-boot-3-tests</artifactId>
   <name>Outbox Connect: starter tests on Spring Boot 3</name>
-  <description>The starter's integration tests. testing/spring-boot-4 runs the same sources.</description>
+  <description>The starter's integration tests. testing/frameworks/spring-boot-4 runs the same sources.</description>
 
   <properties>
     <maven.compiler.parameters>true</maven.compiler.parameters>

@@ -14,7 +14,7 @@
   <artifactId>outbox-spring-boot-oldest-tests</artifactId>
   <version>${revision}</version>
   <name>Outbox Connect: smoke test on the oldest Spring Boot</name>
-  <description>Compiles and runs OldestBootIT of testing/spring-boot-3 on the oldest supported Spring Boot.</description>
+  <description>Compiles and runs OldestBootIT of testing/frameworks/spring-boot-3 on the oldest supported Spring Boot.</description>
 
   <properties>
     <!-- There is no jar to install. -->

@@ -14,7 +14,7 @@
   <artifactId>outbox-spring-boot-4-tests</artifactId>
   <version>${revision}</version>
   <name>Outbox Connect: starter tests on Spring Boot 4</name>
-  <description>Compiles and runs the sources of testing/spring-boot-3 on Spring Boot 4.</description>
+  <description>Compiles and runs the sources of testing/frameworks/spring-boot-3 on Spring Boot 4.</description>
 
   <properties>
     <!-- There is no jar to install. -->

@@ -286,7 +286,7 @@ class ConvertedServiceIT {
                 "-c",
                 command + " --yes",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                Path.of("../../operations/target/outboxctl.jar").toString(),
+                Path.of("../../../operations/target/outboxctl.jar").toString(),
                 database
                     .jdbcUrl()
                     .replace(

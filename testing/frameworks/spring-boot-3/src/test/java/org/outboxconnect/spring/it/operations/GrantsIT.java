@@ -267,7 +267,7 @@ class GrantsIT {
         "postgres://%s:%s@".formatted(Servers.postgres().user(), Servers.postgres().password());
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-jar", "../../operations/target/outboxctl.jar", "install", "--yes"));
+    command.addAll(List.of("-jar", "../../../operations/target/outboxctl.jar", "install", "--yes"));
     command.addAll(List.of("--url", database.jdbcUrl().replace("jdbc:postgresql://", login)));
     command.addAll(List.of("--relay", "polling", "--db-user", other));
     command.addAll(List.of(options));
