@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import static org.outboxconnect.connect.internal.delivery.WorkerPlugins.enter;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -8,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.connect.header.Header;
@@ -157,26 +158,9 @@ final class ChainCopy implements AutoCloseable {
     return own;
   }
 
-  /**
-   * Creates an instance of an SMT, a predicate or a converter. The class loader of Outbox Connect
-   * is enough for that, because its parent class loader finds the worker's other plugins, by class
-   * name or by alias.
-   */
   private Object create(String type) throws ReflectiveOperationException {
-    Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);
-    if (!plugin.getName().matches("(org\\.outboxconnect|io\\.debezium)\\..*")
-        && Stream.of(plugin.getMethods()).anyMatch(m -> m.getName().equals("withPluginMetrics"))) {
-      // Do not copy a third-party plugin that uses plugin metrics. Only the worker can supply those
-      // metrics, and without them the copy could fail for every record.
-      throw new InstantiationException(type);
-    }
-    Thread.currentThread().setContextClassLoader(plugin.getClassLoader());
-    plugins.add(plugin.getConstructor().newInstance());
-    return plugins.get(plugins.size() - 1);
-  }
-
-  private static <T> T enter(T plugin) {
-    Thread.currentThread().setContextClassLoader(plugin.getClass().getClassLoader());
+    Object plugin = WorkerPlugins.create(type);
+    plugins.add(plugin);
     return plugin;
   }
 

@@ -98,7 +98,7 @@ public final class SendGate {
    * Makes the gate stop assuming that a topic accepts a record just because the record is small.
    * For details, see {@link TopicLimits#assumeNothing}.
    */
-  synchronized void assumeNothing(TopicWatch facts) {
+  synchronized void assumeNothing(KnownLimits facts) {
     limits.assumeNothing(facts);
   }
 

@@ -76,7 +76,7 @@ final class TopicLimits {
   private final Map<String, Long> windows;
   private final Map<String, Accepted> accepted = new HashMap<>();
   private final Map<String, Long> windowUsed = new HashMap<>();
-  private volatile @Nullable TopicWatch watch;
+  private volatile @Nullable KnownLimits watch;
   private volatile boolean hasRefusingTopics;
 
   /** How many more records of a topic are sent alone. */
@@ -95,7 +95,7 @@ final class TopicLimits {
    * together. If the topic refused one of them after all, the task could not tell which. A task
    * that parks refused events has to know which event to park, and therefore calls this method.
    */
-  void assumeNothing(TopicWatch facts) {
+  void assumeNothing(KnownLimits facts) {
     watch = facts;
   }
 
@@ -134,7 +134,7 @@ final class TopicLimits {
       return false;
     }
     Accepted so = accepted.getOrDefault(topic, NOTHING);
-    TopicWatch facts = watch;
+    KnownLimits facts = watch;
     boolean isLargest = shape.size > Math.max(SMALL, so.size);
     if ((shape.isKeyless && !so.keyless) || refusing.containsKey(topic)) {
       return true;
@@ -150,7 +150,7 @@ final class TopicLimits {
     long room = Math.min(settings.maxBytes(), facts.maxRequestBytes()) - shape.size;
     return room < OVERHEAD
         || (room < MOST_OVERHEAD && isLargest)
-        || TopicWatch.isUntimely(settings, shape.ageMillis, -1);
+        || KnownLimits.isUntimely(settings, shape.ageMillis, -1);
   }
 
   /**

@@ -35,7 +35,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
  *
  * <p>Thread-safe.
  */
-public final class TopicWatch implements ExistingTopics.Source {
+public final class TopicWatch implements ExistingTopics.Source, KnownLimits {
 
   static final int REFRESH_SECONDS = 5;
   private static final int MAX_TOPICS = 10_000;
@@ -51,9 +51,6 @@ public final class TopicWatch implements ExistingTopics.Source {
    * request would block the task's thread.
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  /** The assumed maximum difference between the worker's clock and the broker's. */
-  private static final long SKEW_MILLIS = 60_000;
 
   /**
    * Kafka's last answer about one topic.
@@ -208,7 +205,7 @@ public final class TopicWatch implements ExistingTopics.Source {
           "The record has no key, and topic [%s] is compacted".formatted(topic),
           topic);
     }
-    return isUntimely(settings, System.currentTimeMillis() - original.timestamp(), 1)
+    return KnownLimits.isUntimely(settings, System.currentTimeMillis() - original.timestamp(), 1)
         ? new Violation(
             Rule.TOPIC_TIMESTAMP,
             "The timestamp is further from the present than topic [%s] accepts".formatted(topic),
@@ -217,32 +214,19 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Whether a record's timestamp, given as its age, is further in the past or the future than the
-   * topic accepts.
-   *
-   * @param certainty how to allow for a difference between the worker's and the broker's clocks.
-   *     Pass 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may
-   *     exceed a limit
-   */
-  static boolean isUntimely(Settings settings, long ageMillis, int certainty) {
-    long limit = ageMillis < 0 ? settings.maxLeadMillis() : settings.maxAgeMillis();
-    return limit < Long.MAX_VALUE
-        && Math.abs(ageMillis) - certainty * Math.min(SKEW_MILLIS, limit / 10) > limit;
-  }
-
-  /**
    * Returns a topic's settings without blocking, or null if they are not known. The result is
    * always null for a connector for which this class does not predict refusals. These are the
    * polling connector, and any connector whose SMTs or converter may change a record's topic or
    * value.
    */
-  @Nullable Settings settings(String topic) {
+  @Override
+  public @Nullable Settings settings(String topic) {
     Known last = known.get(topic);
     return last == null || !predicts ? null : last.facts.settings();
   }
 
-  /** The size of the largest record that the producer itself accepts. */
-  long maxRequestBytes() {
+  @Override
+  public long maxRequestBytes() {
     return producer.maxRequestBytes();
   }
 
