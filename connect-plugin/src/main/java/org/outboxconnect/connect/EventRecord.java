@@ -1,6 +1,6 @@
 package org.outboxconnect.connect;
 
-import static org.outboxconnect.connect.internal.delivery.EventInspector.sizeOf;
+import static org.outboxconnect.connect.internal.delivery.gate.EventInspector.sizeOf;
 
 import java.util.Map;
 import java.util.OptionalInt;
@@ -9,7 +9,7 @@ import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.EventInspector;
+import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
 import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes;

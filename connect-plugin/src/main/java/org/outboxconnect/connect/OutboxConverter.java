@@ -12,7 +12,7 @@ import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.storage.Converter;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.WriterTrace;
+import org.outboxconnect.connect.internal.delivery.worker.WriterTrace;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.header.Envelopes;

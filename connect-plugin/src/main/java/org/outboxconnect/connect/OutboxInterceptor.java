@@ -5,7 +5,7 @@ import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
 
 /**
  * Reports to a relay's task why a send has failed and which topics exist, because Connect does not

@@ -13,7 +13,7 @@ import org.outboxconnect.connect.internal.cdc.SimulatedTask;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.delivery.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.SimulatedTask;
-import org.outboxconnect.connect.internal.delivery.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
 
 /** Connect's way through the result of a poll. It can stay at a record for many steps. */
 final class MemoryTaskThread {

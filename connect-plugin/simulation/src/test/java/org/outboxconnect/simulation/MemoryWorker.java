@@ -16,9 +16,9 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.connect.internal.delivery.SimulatedConnector;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
+import org.outboxconnect.connect.internal.delivery.restart.SimulatedConnector;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts;
 

@@ -15,7 +15,7 @@ import org.outboxconnect.connect.internal.cdc.pending.Settler;
 import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
-import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -26,7 +26,7 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;

@@ -3,7 +3,9 @@ package org.outboxconnect.connect.internal.delivery;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.gate.SendGate;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.Parking;
+import org.outboxconnect.connect.internal.delivery.trial.ChainProbe;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /** What a {@link Delivery} needs from the relay whose records it sends. */

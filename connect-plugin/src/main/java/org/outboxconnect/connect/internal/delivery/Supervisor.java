@@ -9,6 +9,8 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.connect.internal.delivery.policy.Policy;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 import org.outboxconnect.connect.internal.delivery.policy.Verdict;
+import org.outboxconnect.connect.internal.delivery.restart.HistoryText;
+import org.outboxconnect.connect.internal.delivery.restart.RestartRequest;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;

@@ -2,6 +2,8 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.outboxconnect.connect.internal.delivery.trial.ChainProbe;
+import org.outboxconnect.connect.internal.delivery.worker.ConnectWorker;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**

@@ -3,9 +3,13 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.Optional;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
+import org.outboxconnect.connect.internal.delivery.gate.SendGate;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
+import org.outboxconnect.connect.internal.delivery.worker.ConnectWorker;
+import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 

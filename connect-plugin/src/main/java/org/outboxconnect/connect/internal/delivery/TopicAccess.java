@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**

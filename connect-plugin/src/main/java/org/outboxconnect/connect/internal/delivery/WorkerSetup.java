@@ -7,6 +7,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceTaskContext;
+import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
+import org.outboxconnect.connect.internal.delivery.trial.ChainCopies;
+import org.outboxconnect.connect.internal.delivery.worker.ConnectWorker;
+import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.WorkerAccess;
+import org.outboxconnect.connect.internal.delivery.worker.WriterTrace;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
@@ -47,7 +53,9 @@ public final class WorkerSetup {
             new Surroundings(
                 worker,
                 topics -> link == null ? Map.of() : link.topics().facts(topics),
-                () -> CompletableFuture.runAsync(() -> WorkerAccess.probeKafka(task.context), threads.watchers),
+                () ->
+                    CompletableFuture.runAsync(
+                        () -> WorkerAccess.probeKafka(task.context), threads.watchers),
                 new ChainCopies(connector, threads.probes),
                 feedback,
                 Ticker.SYSTEM,

@@ -10,7 +10,7 @@ import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.EventInspector;
+import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.PayloadFormat;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.delivery.ChainProbe;
+import org.outboxconnect.connect.internal.delivery.trial.ChainProbe;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.header.SendTimes;
 

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
-import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
