@@ -1,5 +1,6 @@
 package org.outboxconnect.rules;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -63,6 +64,23 @@ class CodeRulesTest {
     check(
         "libraries/integrations/spring-boot-starter",
         slices().matching("org.outboxconnect.(**)").should().beFreeOfCycles());
+  }
+
+  @Test
+  void should_keep_the_assumptions_about_connect_in_one_package() {
+    check("connect-plugin", WorkerRules.NO_LOOK_INTO_THE_WORKER);
+    check("connect-plugin", WorkerRules.NO_REFLECTION);
+  }
+
+  @Test
+  void should_have_no_cycle_between_the_packages_of_delivery() {
+    check(
+        "connect-plugin",
+        slices()
+            .matching("org.outboxconnect.connect.internal.(**)")
+            .that(describe("are in delivery", slice -> slice.getNamePart(1).startsWith("delivery")))
+            .should()
+            .beFreeOfCycles());
   }
 
   private static void check(String module, ArchRule rule) {

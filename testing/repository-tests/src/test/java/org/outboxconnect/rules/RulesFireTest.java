@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.rules.planted.internal.KnowsTheWorker;
 import org.outboxconnect.rules.planted.internal.UsesAppInfoParser;
 import org.outboxconnect.rules.planted.internal.UsesDebezium;
 import org.outboxconnect.rules.planted.internal.UsesInternals;
@@ -24,7 +25,12 @@ class RulesFireTest {
 
   static final List<ArchRule> CODE_RULES =
       Stream.concat(
-              Stream.of(CodeRules.NO_KAFKA_INTERNALS, CodeRules.NO_DEBEZIUM, CodeRules.NULL_MARKED),
+              Stream.of(
+                  CodeRules.NO_KAFKA_INTERNALS,
+                  CodeRules.NO_DEBEZIUM,
+                  CodeRules.NULL_MARKED,
+                  WorkerRules.NO_LOOK_INTO_THE_WORKER,
+                  WorkerRules.NO_REFLECTION),
               ModuleBoundary.ALL.stream()
                   .flatMap(it -> Stream.of(it.staysInItsPackages(), it.knowsOnlyItsNeighbours())))
           .toList();
@@ -33,6 +39,24 @@ class RulesFireTest {
   @ValueSource(classes = {UsesAppInfoParser.class, UsesRuntime.class, UsesInternals.class})
   void should_fire_when_internals_of_kafka_are_used(Class<?> planted) {
     assertFires(CodeRules.NO_KAFKA_INTERNALS, planted, "use the public API");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        KnowsTheWorker.ByMbean.class,
+        KnowsTheWorker.ByStack.class,
+        KnowsTheWorker.ByThreadName.class,
+        KnowsTheWorker.ByClassName.class
+      })
+  void should_fire_when_another_package_looks_into_the_worker(Class<?> planted) {
+    assertFires(WorkerRules.NO_LOOK_INTO_THE_WORKER, planted, "delivery.worker]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {KnowsTheWorker.ByLoading.class, KnowsTheWorker.ByField.class})
+  void should_fire_when_another_package_uses_reflection(Class<?> planted) {
+    assertFires(WorkerRules.NO_REFLECTION, planted, "delivery.worker]");
   }
 
   @Test
