@@ -1,5 +1,6 @@
 package org.outboxconnect.client.internal;
 
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,6 +36,13 @@ public record PostgresBackend(Connection connection) implements Backend {
         FROM names WHERE names.consumer IS NOT NULL)
       SELECT consumer FROM names WHERE consumer IS NOT NULL""";
 
+  // The order prevents deadlocks with inbox_record, which inserts in the same order.
+  private static final String INSERT_MISSING =
+      """
+      INSERT INTO inbox (consumer, message_id)
+      SELECT ?, id FROM pg_catalog.unnest(?::uuid[]) AS id ORDER BY id
+      ON CONFLICT (consumer, message_id) DO NOTHING""";
+
   @Override
   public boolean abortsTransactions() {
     return true;
@@ -66,6 +74,18 @@ public record PostgresBackend(Connection connection) implements Backend {
         schema.qualify("DELETE FROM inbox WHERE consumer = ? AND message_id = ?"),
         consumer,
         message);
+  }
+
+  /**
+   * Inserts those of the IDs that the inbox lacks, and returns whether there were any. Use it for
+   * IDs that are expected to exist: {@code inbox_record} is slow for duplicates, because its first
+   * insert fails on them. If all IDs exist, this method writes no WAL, so it does not make the
+   * commit wait until their rows are durable.
+   */
+  public boolean insertMissing(InboxSchema schema, String consumer, List<UUID> ids)
+      throws SQLException {
+    Array array = connection.createArrayOf("uuid", ids.toArray());
+    return Queries.run(connection, schema.qualify(INSERT_MISSING), consumer, array) > 0;
   }
 
   @Override

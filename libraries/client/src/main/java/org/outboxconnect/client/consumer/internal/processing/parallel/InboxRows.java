@@ -1,5 +1,7 @@
 package org.outboxconnect.client.consumer.internal.processing.parallel;
 
+import org.outboxconnect.client.internal.PostgresBackend;
+import org.outboxconnect.client.internal.Backend;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -31,16 +33,31 @@ import org.outboxconnect.client.consumer.internal.processing.transaction.Context
 record InboxRows(Settings settings, ConsumerDatabase database) {
 
   /**
-   * Checks the rows in the open transaction.
+   * Checks the rows in the open transaction, which must go on to write something and commit
+   * durably. Otherwise, it could accept a row that a failover can still undo.
    *
    * @throws Restored if a row is missing; the transaction must be rolled back
    */
   void require(Connection connection, List<Pending> records) throws SQLException {
-    List<UUID> ids = records.stream().map(each -> each.readable().inboxId()).toList();
-    if (!ids.isEmpty()
-        && settings.inbox().recordAll(connection, ids).contains(InboxOutcome.FIRST_TIME)) {
+    if (records.isEmpty()) {
+      return;
+    }
+    if (!(Backend.of(connection) instanceof PostgresBackend postgres)) {
+      requireDurably(connection, records);
+    } else if (postgres.insertMissing(settings.schema(), settings.name(), idsOf(records))) {
       throw new Restored();
     }
+  }
+
+  /** Checks the rows, and makes the commit wait until they are durable. */
+  private void requireDurably(Connection connection, List<Pending> records) throws SQLException {
+    if (settings.inbox().recordAll(connection, idsOf(records)).contains(InboxOutcome.FIRST_TIME)) {
+      throw new Restored();
+    }
+  }
+
+  private static List<UUID> idsOf(List<Pending> records) {
+    return records.stream().map(each -> each.readable().inboxId()).toList();
   }
 
   /**
@@ -66,7 +83,7 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
 
   private void requireOfTenant(Pending record) {
     try {
-      database.executeInContext(tables -> require(tables.connection(), List.of(record)));
+      database.executeInContext(tables -> requireDurably(tables.connection(), List.of(record)));
     } catch (InboxConsumerException unusable) {
       throw new Restored();
     }
