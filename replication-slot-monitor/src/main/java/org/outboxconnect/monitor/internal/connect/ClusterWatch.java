@@ -127,7 +127,6 @@ final class ClusterWatch implements AutoCloseable {
    * server, it compares their offsets with the slots in this sample.
    */
   void compareWith(String server, ServerSample sample) {
-    matches.see(server, sample);
     samples.put(server, sample);
   }
 
@@ -163,7 +162,8 @@ final class ClusterWatch implements AutoCloseable {
     }
     Reading<?> before = watched.problem();
     Discovery found = Discovery.of(listing, config, matches);
-    if (matches.search(server, listing.value().orElse(Json.EMPTY), found.connectors())) {
+    if (matches.search(
+        server, samples.get(server), listing.value().orElse(Json.EMPTY), found.connectors())) {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();

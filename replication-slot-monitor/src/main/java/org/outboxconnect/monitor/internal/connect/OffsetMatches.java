@@ -2,9 +2,8 @@ package org.outboxconnect.monitor.internal.connect;
 
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
@@ -26,12 +25,10 @@ import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
  * <p>A match is remembered, because a later fault can remove the slot or the offset, and the
  * comparison could then not be repeated.
  *
- * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the Kafka
- * Connect cluster.
+ * <p>Not thread-safe.
  */
 final class OffsetMatches {
   private final ConnectorProbe probe;
-  private final Map<String, ServerSample> samples = new ConcurrentHashMap<>();
   private final Set<Match> matches = new HashSet<>();
 
   /**
@@ -52,16 +49,6 @@ final class OffsetMatches {
     this.probe = probe;
   }
 
-  /**
-   * Records the newest sample of a server, which is the data that one poll has read from that
-   * server. {@link #search} compares the sample with the connectors' offsets. The sample must have
-   * been taken before those offsets are read. In a later sample, the slot could already have
-   * advanced past the offset of its own connector.
-   */
-  void see(String server, ServerSample sample) {
-    samples.put(server, sample);
-  }
-
   boolean contains(String server, String connector, ConnectorModel settings) {
     return matches.contains(new Match(server, connector, settings));
   }
@@ -71,11 +58,13 @@ final class OffsetMatches {
    * several connectors lie between a slot's confirmed LSN and the end of the WAL, none of these
    * connectors is accepted.
    *
+   * @param sample the server's newest sample. In a sample that is taken after the offsets are read,
+   *     the slot could already have advanced past the offset of its own connector
    * @param known the connectors that are already identified
    * @return whether there is a new match
    */
-  boolean search(String server, Json listing, List<Connector> known) {
-    ServerSample sample = samples.remove(server);
+  boolean search(
+      String server, @Nullable ServerSample sample, Json listing, List<Connector> known) {
     if (sample == null || sample.discovery().standaloneTables().isEmpty()) {
       return false;
     }

@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.internal.connect;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -18,22 +19,20 @@ import org.outboxconnect.diagnosis.internal.sample.SlotSample;
  * between the slot's confirmed LSN and the end of WAL. While the connector's connection reads the
  * slot, nobody else can recreate or advance the slot, or change the connector's offsets. So an
  * offset that fits keeps fitting until that connection ends, and frequent requests are unnecessary.
- * Not thread-safe.
+ *
+ * <p>A new connection may belong to another program, and the connector's offset still fits until
+ * that program advances the slot past it. The monitor therefore asks once more when the slot has
+ * passed the offset. If the offset has advanced too, the connection is the connector's. Not
+ * thread-safe.
  */
 final class OffsetSchedule {
 
   static final Duration INTERVAL = Duration.ofMinutes(20);
 
-  /**
-   * The length of the period that begins when a new connection starts to read the slot. During this
-   * period, the monitor requests the offsets at every poll, because the connection may belong to a
-   * program other than the connector. In that case, the connector's offset can still fit at first.
-   * The monitor can detect the other program only after that program has confirmed an LSN, and so
-   * has advanced the slot past the offset.
-   */
-  private static final Duration PROBATION = Duration.ofMinutes(2);
+  /** How long to wait for a first offset, which a worker stores once a minute by default. */
+  private static final Duration WITHOUT_OFFSET = Duration.ofMinutes(1);
 
-  private @Nullable Match match;
+  private @Nullable Answer last;
 
   /** Identifies the connection that reads a slot. */
   private record Reader(ServerIdentity server, String slot, int pid) {
@@ -49,24 +48,29 @@ final class OffsetSchedule {
   }
 
   /**
-   * A series of consecutive offset requests at which the offset fitted the slot and the same
-   * connection read the slot. {@code since} is the time of the poll that made the first request,
-   * and {@code at} is the time of the poll that made the last.
+   * The result of a request that gave no cause for concern.
+   *
+   * @param reader null if the slot was inactive or missing
+   * @param offset the offset, which fitted the slot; null if there was none
+   * @param isOwnReader whether the offset has advanced while this reader was connected
    */
-  private record Match(Reader reader, Instant since, Instant at) {}
+  private record Answer(
+      @Nullable Reader reader, @Nullable Lsn offset, boolean isOwnReader, Instant at) {}
 
   /**
    * Whether the connector's offsets must be requested at this poll. {@code sample} is the data that
    * the poll has just read from the database server.
    */
   boolean isDue(ServerSample sample, String slot) {
-    Match last = match;
-    if (last == null || !Reader.of(sample, slot).equals(Optional.of(last.reader()))) {
+    Answer known = last;
+    if (known == null || !Objects.equals(known.reader(), Reader.of(sample, slot).orElse(null))) {
       return true;
     }
-    Duration age = Duration.between(last.at(), sample.takenAt());
-    boolean isNew = Duration.between(last.since(), last.at()).compareTo(PROBATION) < 0;
-    return isNew || age.isNegative() || age.compareTo(INTERVAL) >= 0;
+    Lsn offset = known.offset();
+    Duration age = Duration.between(known.at(), sample.takenAt());
+    return age.isNegative()
+        || age.compareTo(offset == null ? WITHOUT_OFFSET : INTERVAL) >= 0
+        || (offset != null && !known.isOwnReader() && !fits(offset, slot, sample));
   }
 
   /**
@@ -76,18 +80,24 @@ final class OffsetSchedule {
    * @param offset null if the request has failed, or the connector has no offset
    */
   void record(ServerSample sample, String slot, @Nullable Lsn offset) {
-    boolean fits =
-        offset != null
-            && sample.slot(slot).filter(found -> fits(offset, found, sample)).isPresent();
-    Reader reader = fits ? Reader.of(sample, slot).orElse(null) : null;
-    Match last = match;
-    Instant now = sample.takenAt();
-    if (reader == null) {
-      match = null;
+    Reader reader = Reader.of(sample, slot).orElse(null);
+    Answer before = last;
+    if (offset == null) {
+      last = new Answer(reader, null, false, sample.takenAt());
+    } else if (reader == null || !fits(offset, slot, sample)) {
+      last = null;
     } else {
-      match =
-          new Match(reader, last != null && last.reader().equals(reader) ? last.since() : now, now);
+      boolean isOwnReader =
+          before != null
+              && reader.equals(before.reader())
+              && before.offset() != null
+              && (before.isOwnReader() || offset.compareTo(before.offset()) > 0);
+      last = new Answer(reader, offset, isOwnReader, sample.takenAt());
     }
+  }
+
+  private static boolean fits(Lsn offset, String slot, ServerSample sample) {
+    return sample.slot(slot).filter(found -> fits(offset, found, sample)).isPresent();
   }
 
   /** Whether an offset lies between a slot's confirmed LSN and the end of WAL. */

@@ -36,7 +36,7 @@ class OffsetRequestsTest {
     offsetIs(look.head);
     clusters = ConnectClusters.of(List.of(config()), Duration.ofMinutes(1), InstantSource.system());
     connectors = clusters.of("orders");
-    passProbation();
+    advance();
   }
 
   @AfterEach
@@ -52,7 +52,7 @@ class OffsetRequestsTest {
       look.write(Look.MB).consume();
       assertThat(poll().committed()).isNull();
     }
-    assertThat(offsetRequests()).isEqualTo(3);
+    assertThat(offsetRequests()).isEqualTo(2);
     assertThat(clusters.statuses().get(0).sample().value().map(ConnectSample::committed))
         .contains(first);
 
@@ -76,8 +76,8 @@ class OffsetRequestsTest {
     offsetIs(look.head + 1);
     assertThat(List.of(poll(), poll())).allMatch(sample -> sample.committed() != null);
 
-    offsetIs(look.head);
-    passProbation();
+    advance();
+    look.write(Look.MB).consume();
     assertThat(poll().committed()).isNull();
   }
 
@@ -92,8 +92,29 @@ class OffsetRequestsTest {
     }
   }
 
-  private void passProbation() {
-    for (int minute = 0; minute <= 2; minute++) {
+  @Test
+  void should_ask_three_times_in_the_first_ten_minutes_of_a_new_connector() {
+    long before = offsetRequests();
+    look.pid++;
+    worker.answer("/connectors/c/offsets", 200, "{\"offsets\":[]}");
+
+    for (int second = 0; second < 600; second += 15) {
+      look.write(Look.MB);
+      if (second > 0 && second % 60 == 0) {
+        offsetIs(look.head);
+        look.consume();
+      }
+      poll(15);
+    }
+
+    assertThat(offsetRequests() - before).isEqualTo(3);
+  }
+
+  /** Lets the slot and the offset advance together, as they do under the connector's own reader. */
+  private void advance() {
+    for (int minute = 0; minute < 2; minute++) {
+      look.write(Look.MB).consume();
+      offsetIs(look.head);
       assertThat(poll().committed()).isEqualTo(new Lsn(look.head));
     }
   }
@@ -113,7 +134,11 @@ class OffsetRequestsTest {
   }
 
   private ConnectSample poll() {
-    look.now = look.now.plusSeconds(60);
+    return poll(60);
+  }
+
+  private ConnectSample poll(int secondsLater) {
+    look.now = look.now.plusSeconds(secondsLater);
     return connectors.read(look.sample()).get(Look.SLOT);
   }
 
