@@ -155,7 +155,8 @@ public final class Look {
 
   public SlotSample slot() {
     return new SlotSample(
-        new SlotSample.Identity(SLOT, logical, logical ? "pgoutput" : null, logical ? "app" : null),
+        new SlotSample.Identity(
+            SLOT, logical, logical ? "pgoutput" : null, logical ? "app" : null, false),
         new SlotSample.Use(active, active ? pid : null, inactiveFor),
         new SlotSample.Holds(
             lsn(restart), logical ? lsn(confirmed) : null, null, catalogXminAge, null, null, null),

@@ -53,7 +53,7 @@ final class AlertBody {
     json.writeStringField("finding", finding.kind().label());
     json.writeStringField("severity", Words.label(finding.severity()));
     json.writeStringField("server", finding.subject().server());
-    json.writeStringField("subject", finding.subject().toString());
+    json.writeStringField("subject", message.subject());
     json.writeStringField("runbook", runbook);
     json.writeStringField("cause", finding.cause());
     json.writeArrayFieldStart("actions");

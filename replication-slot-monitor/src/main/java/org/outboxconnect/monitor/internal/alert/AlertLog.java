@@ -27,13 +27,13 @@ final class AlertLog {
           finding.severity() == Severity.CRITICAL ? Level.ERROR : Level.WARNING,
           "Alert {0} for {1} ({2}): {3}. See {4}",
           finding.kind().label(),
-          finding.subject(),
+          message.subject(),
           message.reason().label(),
           finding.cause(),
           finding.kind().runbook());
     } else {
       LOG.log(
-          Level.INFO, "Alert {0} for {1} is resolved", finding.kind().label(), finding.subject());
+          Level.INFO, "Alert {0} for {1} is resolved", finding.kind().label(), message.subject());
     }
   }
 }

@@ -37,6 +37,17 @@ record AlertMessage(Reason reason, Finding finding, Instant since, Instant at) {
     return reason != Reason.RESOLVED;
   }
 
+  /**
+   * Describes what the alert is about, with the database of a slot that is not the polled one's.
+   */
+  String subject() {
+    String database = finding.slot() == null ? null : finding.slot().otherDatabase();
+    return database == null
+        ? finding.subject().toString()
+        : "slot %s of database %s, seen from server %s"
+            .formatted(finding.subject().name(), database, finding.subject().server());
+  }
+
   AlertKey key() {
     return AlertKey.of(finding);
   }

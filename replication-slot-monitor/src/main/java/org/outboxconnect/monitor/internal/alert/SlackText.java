@@ -24,7 +24,7 @@ final class SlackText {
 
   private static String headline(AlertMessage message) {
     Finding finding = message.finding();
-    String what = "%s: %s".formatted(escape(finding.subject().toString()), finding.kind().label());
+    String what = "%s: %s".formatted(escape(message.subject()), finding.kind().label());
     String since = "since " + message.since().truncatedTo(ChronoUnit.SECONDS);
     return switch (message.reason()) {
       case NEW -> "[%s] %s".formatted(finding.severity(), what);

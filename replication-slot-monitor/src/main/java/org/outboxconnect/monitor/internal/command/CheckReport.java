@@ -98,10 +98,12 @@ record CheckReport(CheckState state, String text, List<String> performance) {
   /** Names a finding and its subject, for example {@code orders/public.outbox events_parked}. */
   static String label(Finding finding) {
     Subject subject = finding.subject();
-    return "%s%s %s"
+    String database = finding.slot() == null ? null : finding.slot().otherDatabase();
+    return "%s%s%s %s"
         .formatted(
             subject.server(),
             subject.type() == Subject.Type.SERVER ? "" : "/" + subject.fullName(),
+            database == null ? "" : " (database " + database + ")",
             finding.name());
   }
 

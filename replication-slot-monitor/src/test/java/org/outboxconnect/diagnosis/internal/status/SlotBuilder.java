@@ -187,7 +187,8 @@ public final class SlotBuilder {
   SlotSample sample() {
     boolean lost = walStatus == WalStatus.LOST;
     return new SlotSample(
-        new SlotSample.Identity(name, logical, logical ? "pgoutput" : null, logical ? "app" : null),
+        new SlotSample.Identity(
+            name, logical, logical ? "pgoutput" : null, logical ? "app" : null, false),
         new SlotSample.Use(active, active ? 4711 : null, inactive),
         new SlotSample.Holds(
             lost ? null : new Lsn(HEAD - retained),

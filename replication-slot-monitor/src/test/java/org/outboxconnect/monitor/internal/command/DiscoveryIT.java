@@ -30,6 +30,7 @@ import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Incident;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerOutbox;
+import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.WatchedServer;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
@@ -128,6 +129,34 @@ class DiscoveryIT {
     }
 
     assertThat(check(poll()).line()).startsWith("UNKNOWN").contains("database [orders]");
+  }
+
+  @Test
+  void should_not_take_the_slot_of_another_database_for_its_own() throws Exception {
+    sql(
+        "SELECT outbox_set_relay('cdc')",
+        "SELECT pg_drop_replication_slot('outbox')",
+        "CREATE DATABASE billing");
+    try (Connection billing = DATABASE.server().dataSource("billing").getConnection()) {
+      Sql.run(billing, Sql.SLOT);
+    }
+    ServerAccess own = DATABASE.access();
+    ServerAccess billing =
+        new ServerAccess(
+            own.url().replaceFirst("/postgres\\b", "/billing"), own.user(), own.password());
+
+    try (Monitor monitor =
+        start(Duration.ofHours(1), server("db", own), server("billing", billing))) {
+      Wait.require(
+          "both polls",
+          Duration.ofSeconds(30),
+          () -> monitor.board().get().servers().stream().allMatch(each -> each.isUp()));
+      MonitorStatus status = monitor.board().get();
+
+      assertThat(status.slots()).extracting(slot -> slot.server()).containsExactly("billing");
+      assertThat(status.servers().get(0).look().sample().outboxesOf("outbox")).isEmpty();
+      assertThat(kinds(status)).contains(FindingKind.NEEDS_REPAIR);
+    }
   }
 
   @Test
@@ -468,22 +497,22 @@ class DiscoveryIT {
   }
 
   private static Monitor start(Duration interval) {
-    ServerConfig server =
-        new ServerConfig(
-            "db",
-            DATABASE.access(),
-            Selections.ALL,
-            List.of(),
-            Limits.UNKNOWN,
-            Duration.ofMinutes(1),
-            null);
+    return start(interval, server("db", DATABASE.access()));
+  }
+
+  private static ServerConfig server(String name, ServerAccess access) {
+    return new ServerConfig(
+        name, access, Selections.ALL, List.of(), Limits.UNKNOWN, Duration.ofMinutes(1), null);
+  }
+
+  private static Monitor start(Duration interval, ServerConfig... servers) {
     return Monitor.start(
         new MonitorConfig(
             new MonitorConfig.Listen("127.0.0.1", 0),
             interval,
             null,
             Thresholds.DEFAULTS,
-            List.of(server),
+            List.of(servers),
             List.of(),
             List.of(),
             URI.create("http://monitor")),

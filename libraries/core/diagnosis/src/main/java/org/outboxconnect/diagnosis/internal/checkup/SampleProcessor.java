@@ -135,7 +135,7 @@ public final class SampleProcessor {
         new OutboxRules(
             outbox,
             Unpublished.oldest(outbox, moves).orElse(null),
-            slots.stream().filter(slot -> outbox.slots().contains(slot.slot())).toList(),
+            slots.stream().filter(slot -> sample.outboxesOf(slot.slot()).contains(outbox)).toList(),
             assessor.thresholds(),
             connector,
             assessor.commands().of(connector));

@@ -35,7 +35,8 @@ final class SlotRow {
         name,
         row.text("slot_type").equals("logical"),
         row.textOrNull("plugin"),
-        row.textOrNull("database"));
+        row.textOrNull("database"),
+        row.flag("in_other_database"));
   }
 
   private static Use use(Row row) throws SQLException {

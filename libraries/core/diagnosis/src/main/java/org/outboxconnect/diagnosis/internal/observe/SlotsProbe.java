@@ -64,7 +64,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
         FROM (SELECT pg_catalog.pg_is_in_recovery() AS standby) AS role)
       SELECT pos.standby, pos.head - '0/0'::pg_lsn AS head, pos.decodable - '0/0'::pg_lsn AS decodable,
              sl.slot_name, sl.slot_type, sl.plugin, sl.database, sl.active, sl.active_pid,
-             sl.wal_status, sl.safe_wal_size,
+             sl.database <> pg_catalog.current_database() AS in_other_database, sl.wal_status, sl.safe_wal_size,
              age(sl.xmin)::int8 AS xmin_age, age(sl.catalog_xmin)::int8 AS catalog_xmin_age,
              sl.catalog_xmin::text::int8 AS catalog_xmin,
              sl.restart_lsn - '0/0'::pg_lsn AS restart, sl.confirmed_flush_lsn - '0/0'::pg_lsn AS confirmed,

@@ -81,8 +81,14 @@ public record ServerSample(
     return outboxesOf(slot).stream().findFirst();
   }
 
-  /** All outboxes that a slot relays. */
+  /**
+   * All outboxes that a slot relays. A slot of another database relays none, even if the registry
+   * names it, as it does in a copy of that database.
+   */
   public List<OutboxSample> outboxesOf(String slot) {
+    if (slot(slot).filter(found -> found.identity().inOtherDatabase()).isPresent()) {
+      return List.of();
+    }
     return outboxes.stream().filter(outbox -> outbox.slots().contains(slot)).toList();
   }
 

@@ -24,9 +24,14 @@ public record SlotSample(
    * @param logical false for a physical slot
    * @param plugin output plugin; null if physical
    * @param database database that it decodes; null if physical
+   * @param inOtherDatabase whether that is another database than the polled one
    */
   public record Identity(
-      String name, boolean logical, @Nullable String plugin, @Nullable String database) {}
+      String name,
+      boolean logical,
+      @Nullable String plugin,
+      @Nullable String database,
+      boolean inOtherDatabase) {}
 
   /**
    * Whether a slot is active.

@@ -24,6 +24,7 @@ final class DistinctSlots {
    *
    * <ol>
    *   <li>The report comes from a poll that is recent enough to rely on.
+   *   <li>The report comes from the slot's own database.
    *   <li>The report comes from a database in which an outbox uses the slot.
    *   <li>The report says that the slot is {@linkplain SlotAssessment#expected() expected} to
    *       exist, for example because the monitor's configuration names the slot.
@@ -33,6 +34,7 @@ final class DistinctSlots {
    */
   private static final Comparator<SlotStatus> RELEVANCE =
       Comparator.comparing((SlotStatus slot) -> !slot.stale())
+          .thenComparing(slot -> slot.otherDatabase() == null)
           .thenComparing(
               slot -> slot.look().sample().outboxOf(slot.assessment().slot()).isPresent())
           .thenComparing(slot -> slot.assessment().expected());

@@ -1,8 +1,10 @@
 package org.outboxconnect.diagnosis.internal.status;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 
 /**
  * One slot as the monitor shows it, for example on its status page.
@@ -20,5 +22,13 @@ public record SlotStatus(
   /** Copies the trend. */
   public SlotStatus {
     trend = List.copyOf(trend);
+  }
+
+  /** The slot's database, if the slot was seen from another database of its server; else null. */
+  public @Nullable String otherDatabase() {
+    SlotSample sample = assessment.sample();
+    return sample != null && sample.identity().inOtherDatabase()
+        ? sample.identity().database()
+        : null;
   }
 }
