@@ -58,15 +58,8 @@ final class Deployment {
     this.worker = new Worker(context, target.relay());
     this.all = context.connect().connectors();
     defaults.putAll(ConnectorOptions.addressOf(context.database()));
-    Map<String, String> address = render().get(0).config();
     Readers found =
-        Readers.of(
-            context,
-            target.planned(),
-            all,
-            each ->
-                defaults.keySet().stream()
-                    .allMatch(key -> each.model().setting(key, "").equals(address.get(key))));
+        Readers.of(context, target.planned(), all, options.hasWorkerAddress(context.database()));
     if (move != null) {
       found = new Readers(List.of(move.connector()), List.of());
     }

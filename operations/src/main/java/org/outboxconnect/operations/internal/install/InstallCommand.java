@@ -5,12 +5,8 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
+import java.util.HashSet;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -25,14 +21,11 @@ import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.ServerRisks;
-import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,28 +53,7 @@ public final class InstallCommand extends Subcommand {
           "Put the password itself into a new connector's configuration, where anyone who can read Connect's REST API or config topic sees it. Without OUTBOX_DB_PASSWORD, a password is generated.")
   private boolean storesPassword;
 
-  @Option(
-      names = "--writer",
-      paramLabel = "ROLE",
-      order = 40,
-      description = "An existing role that may write events.")
-  private List<String> writers = new ArrayList<>();
-
-  @Option(
-      names = "--housekeeper",
-      paramLabel = "ROLE",
-      description =
-          "An existing role that may clean up, and retry or discard parked events. If it is a --consumer too, it may also prune the inbox.")
-  private List<String> housekeepers = new ArrayList<>();
-
-  @Option(
-      names = "--inserter",
-      paramLabel = "ROLE",
-      order = 40,
-      description =
-          "An existing role that may write events with a plain INSERT, as an ORM does. Such rows stay until cleanup.")
-  private List<String> inserters = new ArrayList<>();
-
+  @Mixin private Grantees grantees = new Grantees();
   @Mixin private InboxSetup inbox = new InboxSetup();
 
   @Option(
@@ -134,20 +106,27 @@ public final class InstallCommand extends Subcommand {
     Plan plan = new Plan(context);
     Migrations outbox = inbox.isAlone ? null : Migrations.find(context, SchemaScripts.OUTBOX);
     String path = context.database().text("SHOW search_path");
-    if (outbox != null && outbox.hasStatus() && !correctRegistry(context, outbox, path)) {
-      return ExitCode.OK;
+    if (outbox != null
+        && outbox.hasStatus()
+        && !new RegistryCorrections(change, options, printSql, storesPassword)
+            .apply(context, outbox, path)) {
+      return ExitCode.FINDINGS;
     }
     Migrations inboxes = inbox.find(context, outbox);
     Backups backups = new Backups(plan);
     if (inboxes != null) {
       requireInboxPrivileges(context.database(), inboxes);
-      inbox.plan(plan, inboxes, housekeepers);
-      backups.planInbox(inboxes, inbox.consumers, union(writers, inserters, inbox.consumers));
+      inbox.plan(plan, inboxes, grantees.housekeepers);
+      Set<String> services = new HashSet<>(grantees.writing());
+      services.addAll(inbox.consumers);
+      backups.planInbox(inboxes, inbox.consumers, services);
       context.database().text("SELECT set_config('search_path', ?, false)", path);
     }
     OutboxSetup setup =
         outbox == null ? null : new OutboxSetup(plan, control, outbox, options, adoption, printSql);
-    boolean isComplete = setup == null || planOutbox(plan, setup, backups, control);
+    RelaySetup relay =
+        new RelaySetup(control, options, adoption, printSql, storesPassword, testEvent);
+    boolean isComplete = setup == null || planOutbox(plan, setup, backups, relay);
     boolean applied = !printSql && change.apply(plan);
     if (printSql) {
       context.output().verbatim(plan.script());
@@ -161,65 +140,7 @@ public final class InstallCommand extends Subcommand {
     if (applied) {
       NamesToUse.print(context, setup, inboxes);
     }
-    return ExitCode.OK;
-  }
-
-  /**
-   * The repairs that an existing installation may need before {@code install} plans its other
-   * steps. They run in this order, and each repair can be planned only after the previous repair
-   * has been applied. {@link Registration} plans all three.
-   *
-   * <p>{@code OWNERS} gives the tables and functions the same owner, if their owners differ. {@code
-   * RESTORE} registers the outboxes again if a TRUNCATE of all tables has emptied the registry.
-   * {@code DETACH} registers a new slot name if this database is a copy whose registry still names
-   * the slot of the original database.
-   */
-  private enum Correction {
-    OWNERS,
-    RESTORE,
-    DETACH
-  }
-
-  /**
-   * Plans and applies each {@link Correction} that is needed. Returns false if a correction was
-   * shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The caller then has to
-   * stop, because the remaining steps of {@code install} can be planned only after the correction
-   * has been applied.
-   */
-  private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
-      throws Exception {
-    for (Correction correction : Correction.values()) {
-      Plan plan = new Plan(context);
-      switch (correction) {
-        case OWNERS -> {
-          plan.useSchema(migrations.schema());
-          new PostgresAdmin(context.database()).requireOriginalSchema();
-          Registration.planOwners(plan);
-        }
-        case RESTORE -> {
-          plan.useSchema(migrations.schema());
-          Registration.planRestore(plan);
-        }
-        case DETACH -> {
-          Registration.planDetach(plan, OutboxChoice.selected(plan, migrations, options), options);
-          if (!plan.isEmpty() && context.hasConnect() && !printSql) {
-            // The copy gets a new connector, so refuse now instead of after this correction.
-            Deployment.requirePasswordSource(options, storesPassword);
-          }
-        }
-      }
-      if (!plan.isEmpty() && (printSql || !change.apply(plan))) {
-        context
-            .output()
-            .warning("Further steps follow once this is done, when you run install again.");
-        if (printSql) {
-          context.output().verbatim(plan.script());
-        }
-        return false;
-      }
-      context.database().text("SELECT set_config('search_path', ?, false)", path);
-    }
-    return true;
+    return applied && relay.hasSkippedRequestedEvent() ? ExitCode.FINDINGS : ExitCode.OK;
   }
 
   private void checkInput(PostgresDatabase database) throws SQLException {
@@ -227,9 +148,8 @@ public final class InstallCommand extends Subcommand {
         && (options.relay != null
             || options.table != null
             || adoption.isRequested()
-            || !writers.isEmpty()
-            || !inbox.consumers.containsAll(housekeepers)
-            || !inserters.isEmpty())) {
+            || !grantees.writing().isEmpty()
+            || !inbox.consumers.containsAll(grantees.housekeepers))) {
       throw CommandException.usage(
           "--inbox-only installs no outbox", "use --inbox to install both");
     } else if (!options
@@ -246,14 +166,7 @@ public final class InstallCommand extends Subcommand {
       throw CommandException.usage(
           "The database name of --url is too long", "use the 63 bytes that PostgreSQL has kept");
     }
-    for (String role :
-        Stream.of(writers, inserters, housekeepers, inbox.consumers)
-            .flatMap(List::stream)
-            .toList()) {
-      if (!database.holds("SELECT true FROM pg_roles WHERE rolname = ?", role)) {
-        throw CommandException.usage("Role [%s] does not exist".formatted(role), "create it first");
-      }
-    }
+    grantees.requireExisting(database, inbox.consumers);
     adoption.resolve(database);
     ServerCheck.requireSupported(database);
   }
@@ -263,14 +176,15 @@ public final class InstallCommand extends Subcommand {
    * first replace the outbox's publication. In that case, the plan ends after the schema upgrade,
    * which {@code recover} needs.
    */
-  private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
+  private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, RelaySetup relay)
       throws SQLException {
     Context context = plan.context();
     Migrations migrations = setup.migrations;
     Target target = setup.target;
     ServerCheck.requireOutboxSupport(context.database(), target, options.platform, printSql);
     if (!target.inUse()) {
-      render(target, ConnectorOptions.addressOf(context.database()))
+      relay
+          .render(target, ConnectorOptions.addressOf(context.database()))
           .forEach(Rendered::requireUsableNames);
     }
     if (!context.hasConnect()
@@ -286,91 +200,19 @@ public final class InstallCommand extends Subcommand {
           .forEach(risk -> context.output().warning(risk.message()));
     }
     Roles roles = setup.planTables(adoption, sharesRoles);
-    requireAdmin(context, roles, "owner");
-    requireOutboxPrivileges(context.database(), setup, roles);
-    if (!writers.isEmpty()) {
-      requireAdmin(context, roles, "writer");
-    }
-    if (!housekeepers.isEmpty()) {
-      requireAdmin(context, roles, "housekeeper");
-    }
-    if (!inserters.isEmpty()) {
-      requireAdmin(context, roles, "inserter");
+    if (!printSql) {
+      roles.requireAdmin(context.database(), "owner");
+      requireOutboxPrivileges(context.database(), setup, roles);
+      grantees.requireAdmin(context.database(), roles);
     }
     if (setup.hasUnusablePublication()) {
       return false;
     }
     setup.planRepairs();
-    backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
-    planGrants(plan, writers, "write", roles.name("writer"));
-    planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
-    planGrants(plan, inserters, "insert", roles.name("inserter"));
-    Deployment deployment =
-        context.hasConnect() && !printSql
-            ? new Deployment(context, options, target, adoption.move().orElse(null))
-            : null;
-    boolean creates = deployment != null && deployment.createsConnector();
-    boolean isNewRelay = creates || adoption.move().isPresent();
-    boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
-    Login login = new Login(plan, options, target.relay(), roles, !printSql);
-    if (deployment != null) {
-      deployment.planLogin(login, storesPassword);
-    } else if (!(hasLogin || login.exists())
-        || options.databaseSettings().containsKey("database.user")) {
-      login.plan(null, null);
-    } else if (login.isPasswordGiven()) {
-      login.plan(login.existingRole(), null);
-      plan.warn(
-          "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
-    }
-    boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : isNewRelay;
-    boolean preparesStart = isFirstRelay && mayRefuseDdl(context.database(), deployment != null);
-    if (deployment == null
-        ? (adoption.isRequested() || preparesStart) && isFirstRelay && wouldCarryBytes(target)
-        : isNewRelay && deployment.carriesBytes()) {
-      setup.planBinary();
-    }
-    if (deployment == null || creates) {
-      options.explicitTopics.topics().ifPresent(setup::planTopics);
-    }
-    if (adoption.isRequested()) {
-      // The adoption forwards the inserts of the user's own table to this outbox. Plan it before
-      // the step that creates the slot. If the database refuses the adoption, the command then
-      // stops without leaving behind an unused slot that retains WAL.
-      setup.planAdoption(adoption, printSql);
-    }
-    setup.planSlots(adoption);
-    if (preparesStart && target.relay() == Relay.CDC && !target.inUse()) {
-      setup.planCdcSource();
-    }
-    if (deployment != null) {
-      deployment.plan(plan, login);
-      setup.upgrade.planResume(deployment.connectors, adoption.move().orElse(null));
-      new Proof(control, target, deployment.connectors)
-          .plan(plan, requireNonNullElse(testEvent, creates));
-      if (creates) {
-        KafkaNeeds.note(plan, deployment.connectors, requireNonNullElse(testEvent, true));
-      }
-    } else if (!target.inUse()) {
-      plan.warn(
-          "No connector is created. Unless you deploy one yourself, such as with Strimzi or config render, run install again with --connect."
-              + (target.relay() == Relay.POLLING
-                  ? " An embedded relay or outboxctl relay needs none."
-                  : ""));
-    }
+    backups.planOutbox(migrations, roles, grantees.writing());
+    grantees.plan(plan, roles);
+    relay.plan(plan, setup, roles);
     return true;
-  }
-
-  private static Set<String> union(List<String> first, List<String> second, List<String> third) {
-    return Stream.of(first, second, third).flatMap(List::stream).collect(Collectors.toSet());
-  }
-
-  private static void planGrants(Plan plan, List<String> grantees, String verb, String role) {
-    for (String grantee : grantees) {
-      plan.sql(
-          "Allow %s to %s events".formatted(grantee, verb),
-          List.of("GRANT %s TO %s;".formatted(role, Sql.identifier(grantee))));
-    }
   }
 
   private void requireInboxPrivileges(PostgresDatabase database, Migrations inboxes)
@@ -387,11 +229,8 @@ public final class InstallCommand extends Subcommand {
     }
   }
 
-  private void requireOutboxPrivileges(PostgresDatabase database, OutboxSetup setup, Roles roles)
-      throws SQLException {
-    if (printSql) {
-      return;
-    }
+  private static void requireOutboxPrivileges(
+      PostgresDatabase database, OutboxSetup setup, Roles roles) throws SQLException {
     SchemaPrivileges home = new SchemaPrivileges(database, setup.migrations.schema());
     if (setup.migrations.installed() == 0) {
       home.requireCreate();
@@ -399,52 +238,6 @@ public final class InstallCommand extends Subcommand {
     home.requireFor(roles);
     String ofTable = database.text("SELECT (parse_ident(?))[1]", setup.target.planned().table());
     new SchemaPrivileges(database, requireNonNull(ofTable)).requireFor(roles);
-  }
-
-  private void requireAdmin(Context context, Roles roles, String purpose) throws SQLException {
-    if (!printSql) {
-      roles.requireAdmin(context.database(), purpose);
-    }
-  }
-
-  /**
-   * Whether a connector with this command's options could publish binary payloads and tombstones.
-   * The method checks the configuration that {@code outboxctl config render} would print for those
-   * options.
-   */
-  private boolean wouldCarryBytes(Target target) {
-    return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
-  }
-
-  /**
-   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
-   * relay runs that DDL when it registers at its first start. If the result is true, {@code
-   * install} generates the write functions for the relay in advance, so that the relay does not
-   * have to run the DDL.
-   *
-   * <p>If {@code install} creates the connector itself, it knows which write functions the relay
-   * needs. This method then counts every enabled event trigger for that DDL.
-   *
-   * <p>Otherwise the user may deploy a different kind of relay than {@code install} expects, and
-   * the functions that were generated in advance would be the wrong ones. To take that risk only
-   * where necessary, this method then counts only a trigger that can raise an error. It ignores a
-   * trigger that merely audits DDL.
-   *
-   * @param knowsRelay whether {@code install} creates the connector itself
-   */
-  private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
-      throws SQLException {
-    return database.holds(
-        """
-        SELECT true FROM pg_event_trigger JOIN pg_proc ON pg_proc.oid = evtfoid
-        WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command') AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')
-          AND (? OR prosrc ~* '[[:<:]]raise(?![[:space:]]+(debug|log|info|notice|warning))')
-        """,
-        knowsRelay);
-  }
-
-  private List<Rendered> render(Target target, Map<String, String> defaults) {
-    return options.render(target.relay(), options.name(target.relay()), target.planned(), defaults);
   }
 
   /** An upgrade records a possible gap if the previous release has lost its slot. */

@@ -2,12 +2,11 @@ package org.outboxconnect.operations.internal.install;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
@@ -63,8 +62,7 @@ record OneTableMove(Control control, String table, Connector connector) {
       Control control, ConnectorOptions options, String table, @Nullable String slot)
       throws SQLException {
     Context context = control.context();
-    Map<String, String> address = ConnectorOptions.addressOf(context.database());
-    options.databaseSettings().forEach(address::replace);
+    Predicate<Connector> hasWorkerAddress = options.hasWorkerAddress(context.database());
     Connector unconfirmed = null;
     Connector withoutTable = null;
     for (Connector each : context.connect().connectors()) {
@@ -72,9 +70,7 @@ record OneTableMove(Control control, String table, Connector connector) {
           || (slot != null && !each.model().slot().equals(slot))) {
         continue;
       }
-      boolean hasAddress =
-          each.names(context.database().url())
-              || each.config().entrySet().containsAll(address.entrySet());
+      boolean hasAddress = each.names(context.database().url()) || hasWorkerAddress.test(each);
       boolean isConfirmed = context.connectorName().map(each.name()::equals).orElse(hasAddress);
       List<Published> published = published(context.database(), each.model().publication());
       if (!relays(each, published, table)) {
@@ -223,18 +219,6 @@ record OneTableMove(Control control, String table, Connector connector) {
     }
   }
 
-  private Map<String, Long> storedOffset() {
-    String path = ConnectorModel.path(connector.name()) + "/offsets";
-    JsonNode offsets = control.context().connect().call("GET", path, null).path("offsets");
-    Map<String, Long> numbers = new HashMap<>();
-    for (JsonNode each : offsets) {
-      if (connector.model().resumesFrom(each.at("/partition/server").asText(), offsets.size())) {
-        each.path("offset").forEachEntry((key, value) -> numbers.put(key, value.asLong()));
-      }
-    }
-    return numbers;
-  }
-
   /**
    * Stops the connector, and runs the adoption. If that fails before the table has its trigger, the
    * connector is resumed, so that the one-table setup continues as before.
@@ -274,7 +258,7 @@ record OneTableMove(Control control, String table, Connector connector) {
                 "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = ?",
                 row -> row.getLong(1),
                 slot());
-    Map<String, Long> offset = storedOffset();
+    Map<String, Long> offset = control.context().connect().storedOffset(connector);
     requireNoGap(offset);
     long deliveredLsn = offset.getOrDefault("lsn_commit", 0L);
     if (connector.model().isOneTable()

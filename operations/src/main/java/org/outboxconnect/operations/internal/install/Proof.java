@@ -68,6 +68,7 @@ final class Proof {
   private final PostgresDatabase database;
   private final Target target;
   private final List<Rendered> connectors;
+  private boolean hasDeliveredEvent;
 
   Proof(Control control, Target target, List<Rendered> connectors) {
     this.control = control;
@@ -97,6 +98,10 @@ final class Proof {
         "Wait until the connector runs"
             + (target.relay() == Relay.CDC ? " and has read its slot" : ""),
         this::awaitProgress);
+  }
+
+  boolean hasDeliveredEvent() {
+    return hasDeliveredEvent;
   }
 
   private void awaitProgress() throws Exception {
@@ -191,6 +196,7 @@ final class Proof {
           "An event was quarantined, which may be the test event",
           "run `outboxctl quarantine list`");
     }
+    hasDeliveredEvent = true;
     context.output().field("test_event", Map.of("id", id, "topic", topic));
     context.output().message("Test event %s was delivered to %s.".formatted(id, topic));
   }

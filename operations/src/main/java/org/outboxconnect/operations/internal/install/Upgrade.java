@@ -135,13 +135,11 @@ final class Upgrade {
   }
 
   private List<Connector> readers(Outbox outbox, ConnectorOptions options) throws SQLException {
-    Map<String, String> address = ConnectorOptions.addressOf(database);
-    options.databaseSettings().forEach(address::replace);
     return Readers.of(
             context,
             outbox,
             context.hasConnect() ? context.connect().connectors() : List.of(),
-            each -> each.config().entrySet().containsAll(address.entrySet()))
+            options.hasWorkerAddress(database))
         .filter(each -> each.model().readsSlot() && each.model().isOurs())
         .confirmed();
   }

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import picocli.CommandLine.Mixin;
@@ -250,6 +252,13 @@ public final class ConnectorOptions {
     address.put("database.port", database.address().port());
     address.put("database.dbname", database.url().database());
     return address;
+  }
+
+  /** Tests whether a connector has the address under which the workers reach the database. */
+  public Predicate<Connector> hasWorkerAddress(PostgresDatabase reached) throws SQLException {
+    Map<String, String> address = addressOf(reached);
+    databaseSettings().forEach(address::replace);
+    return connector -> connector.config().entrySet().containsAll(address.entrySet());
   }
 
   /** Whether {@code --set} names this key. */

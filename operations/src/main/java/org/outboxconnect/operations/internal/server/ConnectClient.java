@@ -7,12 +7,12 @@ import java.net.URISyntaxException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -85,29 +85,22 @@ public final class ConnectClient {
 
   /** Returns the possible gap that {@code OneTableOutboxSource} keeps in its stored offset. */
   Optional<PossibleGap> storedGap(Connector connector) {
-    return storedOffset(connector)
-        .map(
-            offset ->
-                offset
-                    .propertyStream()
-                    .filter(field -> field.getValue().isNumber())
-                    .collect(
-                        Collectors.toMap(Map.Entry::getKey, field -> field.getValue().asLong())))
-        .flatMap(PossibleGap::inOffset);
+    return PossibleGap.inOffset(storedOffset(connector));
   }
 
-  private Optional<JsonNode> storedOffset(Connector connector) {
+  /**
+   * Returns the numbers in the offset from which a connector would resume; empty if it has none.
+   */
+  public Map<String, Long> storedOffset(Connector connector) {
     JsonNode offsets =
         call("GET", ConnectorModel.path(connector.name()) + "/offsets", null).path("offsets");
-    return offsets
-        .valueStream()
-        .filter(
-            each ->
-                connector
-                    .model()
-                    .resumesFrom(each.at("/partition/server").asText(), offsets.size()))
-        .map(each -> each.path("offset"))
-        .findFirst();
+    Map<String, Long> numbers = new HashMap<>();
+    for (JsonNode each : offsets) {
+      if (connector.model().resumesFrom(each.at("/partition/server").asText(), offsets.size())) {
+        each.path("offset").forEachEntry((key, value) -> numbers.put(key, value.asLong()));
+      }
+    }
+    return numbers;
   }
 
   /** Returns all connectors of the cluster, sorted by name. */

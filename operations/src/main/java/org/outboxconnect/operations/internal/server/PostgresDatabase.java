@@ -14,7 +14,6 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
-import org.postgresql.jdbc.PreferQueryMode;
 import org.postgresql.util.HostSpec;
 
 /**
@@ -27,8 +26,11 @@ public final class PostgresDatabase extends PostgresClient {
    * A data source that keeps the URL parameters that the JDBC driver does not know. {@link
    * PGSimpleDataSource} would drop those parameters, but a driver plugin or a socket factory can
    * need them.
+   *
+   * <p>It also applies {@link SessionSettings#BASE} to each new connection, which selects READ
+   * COMMITTED and disables timeouts. Those settings are not applied behind a connection pooler.
    */
-  private static class PluginSource extends PGSimpleDataSource {
+  private static final class Source extends PGSimpleDataSource {
     private static final long serialVersionUID = 1;
     private String unknown = "";
 
@@ -46,15 +48,6 @@ public final class PostgresDatabase extends PostgresClient {
       String known = super.getUrl();
       return unknown.isEmpty() ? known : known + (known.contains("?") ? "&" : "?") + unknown;
     }
-  }
-
-  /**
-   * A data source that applies {@link SessionSettings#BASE} to each new connection. Those
-   * PostgreSQL settings select READ COMMITTED and disable timeouts. They are not applied behind a
-   * connection pooler.
-   */
-  private static final class Source extends PluginSource {
-    private static final long serialVersionUID = 1;
 
     @Override
     public Connection getConnection(@Nullable String user, @Nullable String password)
@@ -87,10 +80,6 @@ public final class PostgresDatabase extends PostgresClient {
     super(source, schema, Duration.ZERO);
     this.source = source;
     this.url = url;
-    configure(source);
-  }
-
-  private void configure(PGSimpleDataSource source) {
     source.setApplicationName("outboxctl");
     source.setTcpKeepAlive(true);
     source.setLoginTimeout(20);
@@ -100,19 +89,6 @@ public final class PostgresDatabase extends PostgresClient {
     source.setUrl(url.jdbcUrl());
     source.setUser(url.user());
     source.setPassword(url.password().isEmpty() ? null : url.password());
-  }
-
-  /** Opens a connection that can stream a logical replication slot. */
-  public Connection connectForReplication() throws SQLException {
-    PGSimpleDataSource replication = new PluginSource();
-    configure(replication);
-    replication.setReplication("database");
-    // Disable the socket timeout. If it expired in the middle of a replication message, the driver
-    // would misread that message.
-    replication.setSocketTimeout(0);
-    replication.setPreferQueryMode(PreferQueryMode.SIMPLE);
-    replication.setAssumeMinServerVersion("9.4");
-    return replication.getConnection();
   }
 
   /**
