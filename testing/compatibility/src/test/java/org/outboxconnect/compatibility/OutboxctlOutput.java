@@ -127,7 +127,8 @@ final class OutboxctlOutput {
       softly
           .assertThat(after.exitCode())
           .as("exit code of [%s] %s", command, after)
-          .isEqualTo(before.getValue().exitCode());
+          // The changelog says that audit now exits with 1 for the parked event.
+          .isEqualTo(command.startsWith("audit") ? 1 : before.getValue().exitCode());
     }
     for (Map.Entry<String, List<String>> before : tables.entrySet()) {
       softly

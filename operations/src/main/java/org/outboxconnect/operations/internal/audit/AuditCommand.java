@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.audit;
 
+import java.time.Duration;
 import java.util.Set;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,8 @@ import picocli.CommandLine.Option;
     name = "audit",
     description = {
       "Compare retained events with the topics.",
-      "Exits with 1 if events are missing, altered or out of order. Duplicates are"
-          + " reported, but are not a finding. It prints no payloads and changes nothing. It"
+      "Exits with 1 if events are missing, altered, out of order or undelivered, or if it could"
+          + " not compare them. Duplicates are reported, but are not a finding. It prints no payloads and changes nothing. It"
           + " needs the outbox's owner role, and Read and DescribeConfigs on the topics."
     })
 public final class AuditCommand extends Subcommand {
@@ -37,6 +38,9 @@ public final class AuditCommand extends Subcommand {
   private static final long RESERVED_BYTES = 72L << 20;
 
   private static final int MAX_LIMIT = 10_000;
+
+  /** How long a healthy relay may need for the events that were written just before the audit. */
+  private static final Duration DELIVERY = Duration.ofSeconds(5);
 
   @Option(
       names = "--aggregate-type",
@@ -95,23 +99,26 @@ public final class AuditCommand extends Subcommand {
     Outbox outbox = outboxOption.one(context.database());
     Routing routing = Routing.of(context, outbox, topicPattern);
     context.output().message(routing.describe());
-    context.output().message("Records that keep the application's own eventId are not compared.");
-    if (!routing.sendsPlainPayload()) {
-      context.output().warning("Payloads are not compared, because value.converter changes them.");
+    context
+        .output()
+        .message(
+            "Delivered transient events, and records that keep the application's own eventId, are not compared.");
+    Report report = new Report(limit);
+    OutboxReader reader = new OutboxReader(context.database(), outbox, filter);
+    if (!reader.hasRetainedRows()) {
+      report.addReservation(
+          "The audit needs retained rows, and %s has none that match. A transient event leaves no row once it is delivered, so its loss cannot be detected. [Hint: write events in the mode RETAINED or with outbox_append, and check the filters]"
+              .formatted(outbox.table()));
+    } else if (!routing.sendsPlainPayload()) {
+      report.addReservation("Payloads are not compared, because value.converter changes them.");
     }
-    Audit audit =
-        new Audit(
-            context,
-            routing,
-            new OutboxReader(context.database(), outbox, filter),
-            new Report(limit));
-    long rows = audit.reader().count(new Part(0, 1));
+    Audit audit = new Audit(context, routing, reader, report);
+    long rows = reader.count(new Part(0, 1));
     int passes = Math.toIntExact((rows + rowsPerPass - 1) / rowsPerPass);
     for (int pass = 0; pass < passes; pass++) {
       audit.compare(new Part(pass, passes));
     }
-    audit.report().print(context.output());
-    return audit.report().hasFindings() ? ExitCode.FINDINGS : ExitCode.OK;
+    return report.print(context.output());
   }
 
   private static @Nullable String time(Context context, String option, @Nullable String text) {
@@ -136,7 +143,8 @@ public final class AuditCommand extends Subcommand {
      *
      * <p>This method reads the rows first, and the topics afterwards. An event that was published
      * before its row was read is therefore in its topic when the topic is read, and is not reported
-     * as missing. A row that was still pending counts as in flight if it has no record.
+     * as missing. A row that was still pending counts as in flight if it has no record after {@link
+     * #DELIVERY}.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());
@@ -144,6 +152,11 @@ public final class AuditCommand extends Subcommand {
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       reader.readParked(comparison::noteParked);
+      long deadline = System.nanoTime() + DELIVERY.toNanos();
+      while (comparison.hasRowsInFlight() && System.nanoTime() - deadline < 0) {
+        Thread.sleep(500);
+        topics.readOn(comparison.topicNames(), comparison::compare);
+      }
       if (comparison.hasAbsentRows()) {
         readQuarantine(comparison);
       }
@@ -154,6 +167,7 @@ public final class AuditCommand extends Subcommand {
       try {
         new Topics(context.kafka(), context.output())
             .readOn(Set.of(routing.quarantineTopic()), comparison::noteQuarantined);
+        reader.readDiscarded(comparison::noteDiscarded);
       } catch (AuthorizationException denied) {
         context
             .output()

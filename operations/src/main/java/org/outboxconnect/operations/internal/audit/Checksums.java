@@ -3,11 +3,13 @@ package org.outboxconnect.operations.internal.audit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -26,8 +28,9 @@ import org.outboxconnect.records.internal.header.InvalidHeadersException;
  *
  * <p>Debezium or an SMT can add further headers to the record. To leave those headers out, the
  * record's checksum is computed only from the headers that the row's checksum covers. The names of
- * these headers must therefore be kept for each row. That list of names is called the row's
- * <i>shape</i>. Each distinct shape is stored once, and rows refer to it by number.
+ * these headers must therefore be kept for each row. Those names, each with the number of its
+ * values, are called the row's <i>shape</i>. Each distinct shape is stored once, and rows refer to
+ * it by number.
  */
 final class Checksums {
 
@@ -47,8 +50,8 @@ final class Checksums {
           "traceparent", "tracestate", "baggage", "outboxReplayId", "outboxReplayFor", "eventId");
 
   private final HeaderSelection selection;
-  private final List<List<String>> shapes = new ArrayList<>(List.of(List.of()));
-  private final Map<List<String>, Short> numbers = new HashMap<>();
+  private final List<Map<String, Integer>> shapes = new ArrayList<>(List.of(Map.of()));
+  private final Map<Map<String, Integer>, Short> numbers = new HashMap<>();
   private final CRC32C crc = new CRC32C();
   private int nameCharacters;
   private long uncompared;
@@ -68,37 +71,44 @@ final class Checksums {
 
   Rows.Content ofRow(Row row, byte @Nullable [] payload) {
     int payloadSum = ofPayload(payload);
-    List<String> names = new ArrayList<>();
-    crc.reset();
-    Envelope.Original original = row.original();
-    if (original != null) {
-      Map<String, byte @Nullable []> last = new LinkedHashMap<>();
-      Envelopes.forEachHeader(original.headers(), last::put);
-      last.keySet().removeAll(IGNORED);
-      last.values().forEach(this::update);
-      return new Rows.Content(
-          payloadSum, (int) crc.getValue(), shapeOf(new ArrayList<>(last.keySet())));
-    }
+    Map<String, List<byte @Nullable []>> headers = new TreeMap<>();
     try {
-      HeaderSet.of(row, selection)
-          .forEach(
-              (name, value) -> {
-                // Also skip the CloudEvents headers, whose names start with ce_. If the relay has
-                // the setting cloudevents.source, it replaces or drops some of the row's ce_
-                // headers.
-                if (!IGNORED.contains(name) && !name.startsWith(CloudEvents.PREFIX)) {
-                  names.add(name);
-                  update(value.getBytes(UTF_8));
-                }
-              });
+      forEachHeader(
+          row,
+          (name, value) -> headers.computeIfAbsent(name, first -> new ArrayList<>(1)).add(value));
     } catch (InvalidHeadersException | IllegalStateException unsendable) {
       uncompared++;
       return new Rows.Content(payloadSum, 0, UNCOMPARED);
     }
-    return new Rows.Content(payloadSum, (int) crc.getValue(), shapeOf(names));
+    headers.keySet().removeAll(IGNORED);
+    Map<String, Integer> shape = new TreeMap<>();
+    crc.reset();
+    headers.forEach(
+        (name, values) -> {
+          shape.put(name, values.size());
+          values.forEach(this::update);
+        });
+    return new Rows.Content(payloadSum, (int) crc.getValue(), shapeOf(shape));
   }
 
-  private short shapeOf(List<String> names) {
+  private void forEachHeader(Row row, BiConsumer<String, byte @Nullable []> action) {
+    Envelope.Original original = row.original();
+    if (original != null) {
+      Envelopes.forEachHeader(original.headers(), action);
+      return;
+    }
+    HeaderSet.of(row, selection)
+        .forEach(
+            (name, value) -> {
+              // Skip the CloudEvents headers, whose names start with ce_. If the relay has the
+              // setting cloudevents.source, it replaces or drops some of the row's ce_ headers.
+              if (!name.startsWith(CloudEvents.PREFIX)) {
+                action.accept(name, value.getBytes(UTF_8));
+              }
+            });
+  }
+
+  private short shapeOf(Map<String, Integer> names) {
     Short known = numbers.get(names);
     if (known != null) {
       return known;
@@ -108,18 +118,32 @@ final class Checksums {
       uncompared++;
       return UNCOMPARED;
     }
-    nameCharacters += names.stream().mapToInt(String::length).sum();
+    nameCharacters += names.keySet().stream().mapToInt(String::length).sum();
     short number = (short) shapes.size();
     shapes.add(names);
     numbers.put(names, number);
     return number;
   }
 
+  /**
+   * Whether the record has every value of each of the row's headers, in the same order. A header
+   * with one value may be repeated with that value, because Debezium's router can add it again.
+   */
   boolean match(Rows.Content row, Headers headers) {
     crc.reset();
-    for (String name : shapes.get(row.shape())) {
-      Header header = headers.lastHeader(name);
-      update(header == null ? null : header.value());
+    for (Map.Entry<String, Integer> expected : shapes.get(row.shape()).entrySet()) {
+      List<byte @Nullable []> values = new ArrayList<>(1);
+      for (Header header : headers.headers(expected.getKey())) {
+        if (expected.getValue() > 1
+            || values.isEmpty()
+            || !Arrays.equals(values.get(0), header.value())) {
+          values.add(header.value());
+        }
+      }
+      if (values.size() != expected.getValue()) {
+        return false;
+      }
+      values.forEach(this::update);
     }
     return row.shape() == UNCOMPARED || (int) crc.getValue() == row.headers();
   }

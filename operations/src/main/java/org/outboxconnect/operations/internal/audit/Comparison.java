@@ -229,6 +229,13 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
+  void noteDiscarded(UUID id) {
+    int row = rows.find(id, each -> rows.is(each, Flag.QUARANTINED));
+    if (row != NONE) {
+      rows.set(row, Flag.DISCARDED);
+    }
+  }
+
   void noteParked(UUID id) {
     int row = rows.find(id, each -> !rows.is(each, Flag.PUBLISHED));
     if (row != NONE) {
@@ -243,6 +250,11 @@ final class Comparison implements Consumer<Row> {
 
   boolean hasAbsentRows() {
     return absentRows().findAny().isPresent();
+  }
+
+  boolean hasRowsInFlight() {
+    return absentRows()
+        .anyMatch(row -> !rows.is(row, Flag.PUBLISHED) && !rows.is(row, Flag.PARKED));
   }
 
   /** Reports the rows whose record has not arrived. */
@@ -269,7 +281,7 @@ final class Comparison implements Consumer<Row> {
 
   private Kind judge(int row) {
     if (rows.is(row, Flag.QUARANTINED)) {
-      return Kind.QUARANTINED;
+      return rows.is(row, Flag.DISCARDED) ? Kind.DISCARDED : Kind.QUARANTINED;
     } else if (rows.is(row, Flag.PARKED)) {
       return Kind.PARKED;
     } else if (!rows.is(row, Flag.PUBLISHED)) {

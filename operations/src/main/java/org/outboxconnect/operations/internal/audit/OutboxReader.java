@@ -40,7 +40,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final String SOURCE =
       """
       SELECT concat_ws(' AND ',
-        format(' FROM %s WHERE NOT jsonb_exists_any(headers, ''{__outbox.eventId,__outbox.ownEventId}'')', ?::text),
+        format(' FROM %s AS event WHERE NOT jsonb_exists_any(headers, ''{__outbox.eventId,__outbox.ownEventId}'')', ?::text),
         format('mod(hashtext(aggregate_id) & 2147483647, %s) = %s', ?::integer, ?::integer),
         'aggregate_type = ' || quote_literal(?::text),
         'created_at >= ' || quote_literal(?::text), 'created_at < ' || quote_literal(?::text))
@@ -61,6 +61,13 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
   long count(Part part) throws SQLException {
     return database.number("SELECT count(*)" + source(part));
+  }
+
+  /** Whether the filter selects any row that stays after its delivery. */
+  boolean hasRetainedRows() throws SQLException {
+    return database.holds(
+        "SELECT EXISTS (SELECT%s AND to_jsonb(event) ->> 'transient' IS DISTINCT FROM 'true')"
+            .formatted(source(new Part(0, 1))));
   }
 
   private String source(Part part) throws SQLException {
@@ -123,6 +130,15 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
         copy.cancelCopy();
       }
     }
+  }
+
+  /** Passes the ID of each event that an operator has discarded from the quarantine. */
+  void readDiscarded(Consumer<UUID> sink) throws SQLException {
+    database
+        .query(
+            "SELECT left(record, 36)::uuid FROM outbox_quarantine_resolved WHERE outcome = 'discarded' AND record ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}@'",
+            row -> row.getObject(1, UUID.class))
+        .forEach(sink);
   }
 
   /**

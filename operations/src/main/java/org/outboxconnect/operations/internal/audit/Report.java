@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
 /**
@@ -16,22 +18,20 @@ import org.outboxconnect.operations.internal.cli.Output;
 final class Report {
 
   enum Kind {
-    MISSING(true, "Published, but not in the topic. Send them with outboxctl replay --id."),
-    ALTERED(true, "The record differs from the row. Check SMTs, converters, and updates of rows."),
-    OUT_OF_ORDER(true, "Arrived after a later event. Check that writers lock the aggregate."),
-    DUPLICATED(false, "Harmless: delivery is at least once, and inboxes skip duplicates."),
-    REPLAYED(false, "Sent again by a replay."),
-    IN_FLIGHT(false, "Still pending: the relay has not delivered them yet."),
-    PARKED(false, "See outboxctl parked list."),
-    QUARANTINED(false, "See outboxctl quarantine list."),
-    DISCARDED(false, "Discarded by an operator, so they were never sent."),
-    EXPIRED(false, "Not verifiable: Kafka's retention or compaction may have removed them.");
+    MISSING("Published, but not in the topic. Send them with outboxctl replay --id."),
+    ALTERED("The record differs from the row. Check SMTs, converters, and updates of rows."),
+    OUT_OF_ORDER("Arrived after a later event. Check that writers lock the aggregate."),
+    DUPLICATED("Harmless: delivery is at least once, and inboxes skip duplicates."),
+    REPLAYED("Sent again by a replay."),
+    IN_FLIGHT("Still pending: the relay has not delivered them yet."),
+    PARKED("See outboxctl parked list."),
+    QUARANTINED("See outboxctl quarantine list."),
+    DISCARDED("Discarded by an operator, so they were never sent."),
+    EXPIRED("Not verifiable: Kafka's retention or compaction may have removed them.");
 
-    private final boolean isFinding;
     private final String meaning;
 
-    Kind(boolean isFinding, String meaning) {
-      this.isFinding = isFinding;
+    Kind(String meaning) {
       this.meaning = meaning;
     }
 
@@ -52,6 +52,7 @@ final class Report {
   private final int limit;
   private final Map<Kind, Long> counts = new EnumMap<>(Kind.class);
   private final List<Example> examples = new ArrayList<>();
+  private final List<String> reservations = new ArrayList<>();
   private long rows;
   private long records;
   private long uncompared;
@@ -76,37 +77,44 @@ final class Report {
     }
   }
 
-  boolean hasFindings() {
-    return counts.keySet().stream().anyMatch(kind -> kind.isFinding);
+  /** Records something that the audit could not check, or that keeps it from passing. */
+  void addReservation(String sentences) {
+    reservations.add(sentences);
   }
 
-  void print(Output output) {
+  /** Prints the results. The audit passes only if it has found every event intact. */
+  ExitCode print(Output output) {
     output.field("rows", rows);
     output.field("records", records);
     output.message("Compared %d retained rows with %d records.".formatted(rows, records));
-    if (rows == 0) {
-      output.warning(
-          "No rows match. A transient event leaves no row to audit once it is delivered.");
-    } else if (uncompared > 0) {
-      output.warning(
-          ("The headers of %d rows were not compared, because they are invalid or have too many different names."
-                  + " [Hint: pass --connect if the connector excludes headers, or lower --rows-per-pass]")
-              .formatted(uncompared));
-    }
-    long inFlight = counts.getOrDefault(Kind.IN_FLIGHT, 0L);
-    if (inFlight > 0) {
-      output.warning(
-          ("%d events are not in Kafka and count as in flight, so the audit cannot tell whether they will arrive."
-                  + " [Hint: check the relay with outboxctl status, and repeat the audit]")
-              .formatted(inFlight));
-    }
+    reserve(
+        uncompared,
+        "rows have headers that were not compared, because they are invalid or have too many different names. [Hint: pass --connect if the connector excludes headers, or lower --rows-per-pass]");
+    reserve(
+        total(Kind.IN_FLIGHT, Kind.PARKED, Kind.QUARANTINED),
+        "events are undelivered. [Hint: find the cause with outboxctl status, and repeat the audit]");
+    reserve(
+        total(Kind.EXPIRED),
+        "events could not be checked, because Kafka may have removed their records. [Hint: select newer events with --since]");
+    reservations.forEach(output::warning);
     List<Total> totals = new ArrayList<>();
     counts.forEach((kind, events) -> totals.add(new Total(kind.toString(), events, kind.meaning)));
     output.table("totals", totals);
     output.table("events", examples);
-    if (!hasFindings()) {
-      boolean isComplete = inFlight == 0 && uncompared == 0;
-      output.message(isComplete ? "No findings." : "No findings in what was checked.");
+    if (!reservations.isEmpty() || total(Kind.MISSING, Kind.ALTERED, Kind.OUT_OF_ORDER) > 0) {
+      return ExitCode.FINDINGS;
+    }
+    output.message("No findings.");
+    return ExitCode.OK;
+  }
+
+  private long total(Kind... kinds) {
+    return Stream.of(kinds).mapToLong(kind -> counts.getOrDefault(kind, 0L)).sum();
+  }
+
+  private void reserve(long events, String text) {
+    if (events > 0) {
+      addReservation(events + " " + text);
     }
   }
 }

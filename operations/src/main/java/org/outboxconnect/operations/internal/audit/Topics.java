@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.audit;
 
 import static java.util.Objects.requireNonNull;
 
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +16,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidTopicException;
-import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.Kafka;
@@ -28,11 +26,7 @@ import org.outboxconnect.operations.internal.server.Kafka;
  */
 final class Topics {
 
-  /** Receives the records of each partition in order. */
-  interface Visitor extends java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> {}
-
   private static final long NO_RECORD_YET = Long.MAX_VALUE;
-  private static final Duration MAX_STALL = Duration.ofSeconds(90);
   private static final Map<String, Object> SETTINGS =
       Map.of(
           "fetch.max.bytes", 8 << 20, "max.poll.records", 10_000, "receive.buffer.bytes", 1 << 20);
@@ -61,7 +55,8 @@ final class Topics {
    * Passes the topics' records to the visitor, continuing where the previous call ended. A topic
    * that does not exist is treated as empty.
    */
-  void readOn(Set<String> names, Visitor visitor) throws ExecutionException, InterruptedException {
+  void readOn(Set<String> names, Kafka.Visitor visitor)
+      throws ExecutionException, InterruptedException {
     try (Consumer<byte[], byte[]> consumer = kafka.consumer(SETTINGS)) {
       Set<TopicPartition> partitions = new HashSet<>();
       for (String name : names) {
@@ -81,7 +76,14 @@ final class Topics {
       starts.forEach(consumer::seek);
       long total = sum(ends) - sum(starts);
       try (Progress progress = output.progress("Records", total)) {
-        poll(consumer, ends, progress, visitor);
+        Kafka.readTo(
+            consumer,
+            ends,
+            progress::advance,
+            record -> {
+              note(record);
+              visitor.visit(record);
+            });
       }
       partitions.forEach(partition -> next.put(partition, consumer.position(partition)));
     }
@@ -132,48 +134,14 @@ final class Topics {
     return offsets.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  private void poll(
-      Consumer<byte[], byte[]> consumer,
-      Map<TopicPartition, Long> ends,
-      Progress progress,
-      Visitor visitor) {
-    long left = remaining(consumer, ends);
-    long deadline = System.nanoTime() + MAX_STALL.toNanos();
-    while (left > 0) {
-      var polled = consumer.poll(Duration.ofMillis(200));
-      for (TopicPartition partition : polled.partitions()) {
-        deletedUntil.replace(
-            partition, NO_RECORD_YET, polled.records(partition).get(0).timestamp());
-        polled.records(partition).forEach(visitor);
-      }
-      records += polled.count();
-      long before = left;
-      left = remaining(consumer, ends);
-      progress.advance(before - left);
-      deadline = left < before ? System.nanoTime() + MAX_STALL.toNanos() : deadline;
-      if (System.nanoTime() - deadline > 0) {
-        throw CommandException.unreachable(
-            "Kafka has returned no records for 90 seconds",
-            "check the brokers, and look for a hanging transaction");
-      }
+  private void note(ConsumerRecord<byte[], byte[]> record) {
+    records++;
+    if (!deletedUntil.isEmpty()) {
+      deletedUntil.replace(
+          new TopicPartition(record.topic(), record.partition()),
+          NO_RECORD_YET,
+          record.timestamp());
     }
-  }
-
-  /**
-   * Returns the number of offsets that remain to be read, and pauses the partitions that have been
-   * read to their end.
-   */
-  private static long remaining(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends) {
-    long remaining = 0;
-    for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
-      long left = end.getValue() - consumer.position(end.getKey());
-      if (left > 0) {
-        remaining += left;
-      } else {
-        consumer.pause(List.of(end.getKey()));
-      }
-    }
-    return remaining;
   }
 
   long records() {

@@ -16,7 +16,13 @@ final class InboxPruning {
   static void addTo(Round round, Context context, InboxOptions options) {
     String keep = Times.format(options.keep());
     if (!context.hasKafka()) {
-      round.skip("The inbox is not pruned. [Hint: add --bootstrap-server]");
+      String reason = "The inbox is not pruned. [Hint: add --bootstrap-server]";
+      // Without the inbox's options, a cleanup of outboxes may leave the inbox to the application.
+      if (round.isEmpty() || options.isGiven()) {
+        round.refuse(reason);
+      } else {
+        round.skip(reason);
+      }
       return;
     }
     InboxPruner pruner = options.pruner(context).orElse(null);
@@ -28,7 +34,7 @@ final class InboxPruning {
               .formatted(keep),
           () -> deleted(pruner.prune()));
     } else if (!context.store().inbox().isEmpty()) {
-      round.skip(
+      round.refuse(
           "The inbox is not pruned, because its topics are unknown. [Hint: add --inbox-source]");
     }
   }

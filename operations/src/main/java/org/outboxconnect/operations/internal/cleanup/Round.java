@@ -53,6 +53,16 @@ final class Round {
     skipped.add(reason);
   }
 
+  /** Skips a job that the user has asked for, so that the round fails. */
+  void refuse(String reason) {
+    skip(reason);
+    exitCode = ExitCode.FINDINGS;
+  }
+
+  boolean isEmpty() {
+    return jobs.isEmpty();
+  }
+
   Plan asPlan() {
     Plan plan = new Plan(context);
     jobs.forEach(job -> plan.step(job.description(), () -> run(job)));

@@ -9,6 +9,9 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -28,6 +31,7 @@ import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,13 +41,13 @@ import picocli.CommandLine.Option;
     name = "recover",
     description = {
       "Repair what a CDC connector cannot repair by itself.",
-      "That is a broken publication, a truncated registry, a slot that was dropped for good, and an offset that a connector with exactly-once delivery has rejected. It resumes stopped connectors, and changes nothing on a healthy outbox. Writers can keep running. It needs the privileges of install."
+      "That is a broken publication, a truncated registry, a slot that was dropped for good, and an offset that a connector with exactly-once delivery has rejected. It resumes stopped connectors, and changes nothing on a healthy outbox. Writers can keep running. Exits with 1 if a problem or a possible gap remains, or if --connect shows no connector of an outbox. It needs the privileges of install."
     })
 public final class RecoverCommand extends Subcommand {
 
   /** The faults that the connector repairs by itself, while it delivers from the table. */
   private static final Set<String> HEALED =
-      Set.of("slot_missing", "slot_invalidated", "slot_undecodable");
+      Set.of("slot_missing", "slot_invalidated", "slot_undecodable", "slot_incomplete");
 
   /**
    * Makes the server check regularly that this client is still connected. Without that check, the
@@ -72,6 +76,7 @@ public final class RecoverCommand extends Subcommand {
   private @Nullable String publication;
 
   private boolean hasNewOutbox;
+  private boolean hasUncheckedConnector;
 
   /**
    * The state of one outbox after the recovery.
@@ -129,9 +134,17 @@ public final class RecoverCommand extends Subcommand {
     if (!applied && !plan.isEmpty()) {
       return ExitCode.FINDINGS;
     }
-    ExitCode code = report(context, diagnoses, applied);
-    requireRunning(control, diagnoses, applied);
-    return hasNewOutbox ? ExitCode.FINDINGS : code;
+    for (Diagnosis diagnosis : diagnoses) {
+      awaitSlot(control, diagnosis);
+    }
+    boolean isHealthy;
+    try {
+      requireRunning(control, diagnoses, applied);
+    } finally {
+      // Report last, because a connector can record a possible gap when it starts.
+      isHealthy = report(context, diagnoses, applied);
+    }
+    return isHealthy && !hasNewOutbox && !hasUncheckedConnector ? ExitCode.OK : ExitCode.FINDINGS;
   }
 
   private static void requireConverted(PostgresDatabase database) throws SQLException {
@@ -181,7 +194,7 @@ public final class RecoverCommand extends Subcommand {
     return diagnoses;
   }
 
-  private static void checkConnectors(Context context, Diagnosis diagnosis) {
+  private void checkConnectors(Context context, Diagnosis diagnosis) {
     Readers readers = diagnosis.readers;
     for (Connector connector : readers.confirmed()) {
       if (connector.model().isDebezium()) {
@@ -192,6 +205,8 @@ public final class RecoverCommand extends Subcommand {
       }
     }
     Output output = context.output();
+    hasUncheckedConnector |=
+        context.hasConnect() && (readers.confirmed().isEmpty() || !readers.unconfirmed().isEmpty());
     if (!context.hasConnect()) {
       output.warning("Without --connect, connectors and their offsets are not checked.");
     } else if (!readers.unconfirmed().isEmpty()) {
@@ -201,45 +216,51 @@ public final class RecoverCommand extends Subcommand {
     }
   }
 
-  private static ExitCode report(Context context, List<Diagnosis> diagnoses, boolean applied)
+  /** Waits while a connector replaces a broken slot, which it does by itself. */
+  private static void awaitSlot(Control control, Diagnosis diagnosis) throws Exception {
+    control.await(
+        () -> {
+          OutboxProblem problem = diagnosis.outbox.problem(control.context().database());
+          return problem == null
+              || !HEALED.contains(problem.code())
+              || diagnosis.readers.confirmed().stream()
+                  .allMatch(each -> control.status(each.name()).state().equals("FAILED"));
+        });
+  }
+
+  /** Prints the state of each outbox after the recovery, and returns whether nothing is left. */
+  private static boolean report(Context context, List<Diagnosis> diagnoses, boolean applied)
       throws SQLException {
-    Output output = context.output();
     List<Result> results = new ArrayList<>();
-    List<String> failed = new ArrayList<>();
+    boolean isHealthy = true;
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
-      OutboxProblem problem = diagnosis.outbox.problem(context.database());
-      if (problem != null && HEALED.contains(problem.code())) {
-        output.warning(
-            problem.text()
-                + " [Hint: a running connector replaces the slot once Kafka acknowledges; to create it now, run `outboxctl install`]");
-      } else if (problem != null) {
-        failed.add(table);
-        output.error("%s [Hint: %s]".formatted(problem.text(), problem.remedy()));
+      RelayStatus status = context.store().outbox(table).status();
+      results.add(new Result(table, status.problem(), status.possibleGap(), status.problemCode()));
+      List<String> left = new ArrayList<>(applied ? diagnosis.standbys() : diagnosis.standbys);
+      left.addAll(problems(status));
+      left.forEach(context.output()::error);
+      if (left.isEmpty()) {
+        context.output().message(table + (applied ? " now" : "") + " has a working slot.");
       }
-      for (String standby : applied ? diagnosis.standbys() : diagnosis.standbys) {
-        output.error(standby);
-        failed.add(table);
-      }
-      results.add(
-          new Result(
-              table,
-              problem == null ? null : problem.text(),
-              context
-                  .database()
-                  .text("SELECT possible_gap FROM outbox_status WHERE outbox_table = ?", table),
-              problem == null ? null : problem.code()));
+      isHealthy &= left.isEmpty();
     }
-    output.field("outboxes", results);
-    for (Result result : results) {
-      if (result.possibleGap() != null) {
-        output.warning(
-            Outbox.gapWarning(context.database(), result.outbox(), result.possibleGap()));
-      } else if (result.problem() == null && !failed.contains(result.outbox())) {
-        output.message(result.outbox() + (applied ? " now" : "") + " has a working slot.");
-      }
-    }
-    return failed.isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
+    context.output().field("outboxes", results);
+    return isHealthy;
+  }
+
+  /** Describes an outbox's problem and its possible gap, as the monitor does. */
+  private static List<String> problems(RelayStatus status) {
+    return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
+        .filter(
+            found ->
+                found.kind() == FindingKind.NEEDS_REPAIR
+                    || found.kind() == FindingKind.POSSIBLE_GAP)
+        .map(
+            found ->
+                "%s: %s. [Hint: %s]"
+                    .formatted(status.table(), found.cause(), String.join(". ", found.actions())))
+        .toList();
   }
 
   /**

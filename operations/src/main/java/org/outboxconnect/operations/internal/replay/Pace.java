@@ -42,9 +42,10 @@ record Pace(int rate) {
       throw CommandException.refused(
           "Replay %s was cancelled after %d events".formatted(run.id(), run.sent()), "");
     } else if (run.sent() < run.events()) {
-      output.warning(
-          "%d events were deleted before they could be replayed."
-              .formatted(run.events() - run.sent()));
+      throw CommandException.refused(
+          "Replay %s has handed %d events to the relay, but %d were deleted before their turn"
+              .formatted(run.id(), run.sent(), run.events() - run.sent()),
+          "pause outboxctl cleanup during a replay of old events");
     }
     output.message(
         "Replay %s has handed %d events to the relay. outboxctl status shows the relay's delay."

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
       "Find dual writes in source code: messages that are published beside a database write.",
       "Reads Java, and by patterns Python, JavaScript, TypeScript, Kotlin and Go. A comment with "
           + Scan.SUPPRESSION
-          + " on or above a line suppresses it. Exits with 1 if any remain."
+          + " on or above a line suppresses it. Exits with 1 if any remain, or if a file could not be scanned."
     })
 public final class ScanCommand extends Subcommand {
 
@@ -77,7 +77,9 @@ public final class ScanCommand extends Subcommand {
     if (report != null) {
       write(report, AdoptionReport.of(scan), output);
     }
-    return scan.dualWrites().isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
+    return scan.dualWrites().isEmpty() && scan.skipped().isEmpty()
+        ? ExitCode.OK
+        : ExitCode.FINDINGS;
   }
 
   private Scan scan(Output output) throws IOException {
@@ -112,7 +114,10 @@ public final class ScanCommand extends Subcommand {
     }
     output.message(
         "%d dual write(s) in %d files; %d suppressed."
-            .formatted(scan.dualWrites().size(), scan.files(), scan.suppressed().size()));
+                .formatted(scan.dualWrites().size(), scan.files(), scan.suppressed().size())
+            + (scan.skipped().isEmpty()
+                ? ""
+                : " %d could not be scanned.".formatted(scan.skipped().size())));
   }
 
   private static void write(Path file, String text, Output output) {

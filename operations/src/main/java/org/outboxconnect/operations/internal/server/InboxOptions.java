@@ -31,7 +31,7 @@ public final class InboxOptions {
       description =
           "How long the inbox detects duplicates. Pruning needs --bootstrap-server, and refuses if"
               + " Kafka could redeliver older records. Default: 30d.")
-  private String keep = "30d";
+  private @Nullable String keep;
 
   @Option(
       names = "--inbox-source",
@@ -51,9 +51,14 @@ public final class InboxOptions {
   /** Creates the options. */
   public InboxOptions() {}
 
+  /** Whether any of these options is given. */
+  public boolean isGiven() {
+    return keep != null || !given.isEmpty() || trustOffsets;
+  }
+
   /** How long inbox rows are kept. */
   public Duration keep() {
-    return Times.duration("--inbox-keep", keep);
+    return Times.duration("--inbox-keep", keep == null ? "30d" : keep);
   }
 
   /**

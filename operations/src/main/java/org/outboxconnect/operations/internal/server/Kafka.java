@@ -5,13 +5,17 @@ import java.io.StringReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
@@ -21,6 +25,14 @@ import org.outboxconnect.operations.internal.cli.TextFile;
 
 /** Creates the Kafka clients of a command. */
 public final class Kafka implements AutoCloseable {
+
+  /** Receives the records of each partition in order. */
+  public interface Visitor {
+    /** Receives one record. */
+    void visit(ConsumerRecord<byte[], byte[]> record);
+  }
+
+  private static final Duration MAX_STALL = Duration.ofSeconds(90);
 
   private final Map<String, Object> settings = new HashMap<>();
   private final @Nullable Path commandConfig;
@@ -98,6 +110,49 @@ public final class Kafka implements AutoCloseable {
     all.putAll(overrides);
     return create(
         () -> new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+  }
+
+  /**
+   * Reads a consumer's partitions up to the given offsets.
+   *
+   * @param progress receives the number of offsets that each poll has passed
+   */
+  public static void readTo(
+      Consumer<byte[], byte[]> consumer,
+      Map<TopicPartition, Long> ends,
+      LongConsumer progress,
+      Visitor visitor) {
+    long left = remaining(consumer, ends);
+    long deadline = System.nanoTime() + MAX_STALL.toNanos();
+    while (left > 0) {
+      consumer.poll(Duration.ofMillis(200)).forEach(visitor::visit);
+      long before = left;
+      left = remaining(consumer, ends);
+      progress.accept(before - left);
+      deadline = left < before ? System.nanoTime() + MAX_STALL.toNanos() : deadline;
+      if (System.nanoTime() - deadline > 0) {
+        throw CommandException.unreachable(
+            "Kafka has returned no records for 90 seconds",
+            "check the brokers, and look for a hanging transaction");
+      }
+    }
+  }
+
+  /**
+   * Returns the number of offsets that remain to be read, and pauses the partitions that have been
+   * read to their end.
+   */
+  private static long remaining(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends) {
+    long remaining = 0;
+    for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
+      long left = end.getValue() - consumer.position(end.getKey());
+      if (left > 0) {
+        remaining += left;
+      } else {
+        consumer.pause(List.of(end.getKey()));
+      }
+    }
+    return remaining;
   }
 
   private static <T> T create(Supplier<T> client) {

@@ -70,8 +70,10 @@ final class CauseFilter {
    *
    * <p>This method also warns if some events are parked or wait for a topic, but the options match
    * none of them.
+   *
+   * @return whether an event was skipped because its topic is unknown
    */
-  void reportUnknownTopics(Plan plan) {
+  boolean reportUnknownTopics(Plan plan) {
     String problem = "--topic skips parked events whose topic the relay has not recorded";
     if (hasUnknownTopic && !hasMatched) {
       throw CommandException.refused(problem, "use --aggregate-type");
@@ -82,6 +84,7 @@ final class CauseFilter {
           "No event matches the filters, although some have the reasons %s. [Hint: see parked list --group]"
               .formatted(reasons));
     }
+    return hasUnknownTopic;
   }
 
   static @Nullable String topicOf(Pending event) {

@@ -88,7 +88,7 @@ abstract class ParkedChange extends Subcommand {
         planListed(plan, outbox, named);
       }
     }
-    filter.reportUnknownTopics(plan);
+    staysBlocked |= filter.reportUnknownTopics(plan);
     selection.warnOfMissing(found, "parked", plan);
     if (warning != null && !plan.isEmpty()) {
       plan.warn(warning);

@@ -74,8 +74,41 @@ class AuditIT {
               "missing 9 position 9");
       assertThat(result.text()).doesNotContain("confidential", "changed", "key4");
     }
-    audit("--until", "2020-01-01").exits(0);
-    audit("--aggregate-type", "it's?").exits(0);
+    assertThat(audit("--until", "2020-01-01").exits(1).err()).contains("needs retained rows");
+    assertThat(audit("--aggregate-type", "it's?").exits(1).err()).contains("needs retained rows");
+  }
+
+  @Test
+  void should_ask_for_retained_rows_when_transient_events_are_lost() throws Exception {
+    createTopic("delete");
+    shop.run(
+        "SELECT outbox_write('%s', n::text, 'Placed', '{}') FROM generate_series(1, 20) AS n"
+            .formatted(shop.name()),
+        "DELETE FROM outbox");
+
+    assertThat(audit().exits(1).text())
+        .contains("needs retained rows")
+        .doesNotContain("No findings");
+
+    row(1, "a", "NULL");
+    shop.run("UPDATE outbox SET transient = true");
+    send(record(1, "a"));
+
+    assertThat(audit().exits(1).text())
+        .contains("needs retained rows")
+        .doesNotContain("No findings");
+  }
+
+  @Test
+  void should_compare_every_value_of_a_repeated_header() throws Exception {
+    createTopic("delete");
+    row(1, "a", "now()");
+    row(2, "b", "now()");
+    send(with(record(1, "a"), "tenant", "7"));
+    send(with(with(record(2, "b"), "tenant", "other"), "tenant", "7"));
+
+    assertThat(audit().exits(1).json().get("events").valueStream().map(AuditIT::describe))
+        .containsExactly("altered 2 headers");
   }
 
   @Test
@@ -110,7 +143,7 @@ class AuditIT {
         .all()
         .get();
 
-    assertThat(totals(audit().exits(0))).isEqualTo(Map.of("expired", 1));
+    assertThat(totals(audit().exits(1))).isEqualTo(Map.of("expired", 1));
 
     row(4, "a", "now()");
     shop.run("UPDATE outbox SET created_at = now() + interval '1 minute' WHERE position = 4");
@@ -137,12 +170,13 @@ class AuditIT {
         "INSERT INTO outbox_parked (event_id, aggregate_type, aggregate_id, reason, state)"
             + " VALUES ('%s', 'x', 'b', 'size', 'parked')".formatted(id(2)));
 
-    assertThat(totals(audit().exits(0))).isEqualTo(Map.of("in_flight", 1, "parked", 1));
-    assertThat(shop.ctl().withoutConnect().run("audit").exits(0).text())
-        .contains("repeat the audit", "No findings in what was checked");
+    assertThat(totals(audit().exits(1))).isEqualTo(Map.of("in_flight", 1, "parked", 1));
+    assertThat(shop.ctl().withoutConnect().run("audit").exits(1).text())
+        .contains("2 events are undelivered")
+        .doesNotContain("No findings");
 
     shop.ctl().run("parked", "discard", id(2), "--yes").exits(0);
-    assertThat(shop.ctl().withoutConnect().run("audit").exits(0).text())
+    assertThat(shop.ctl().withoutConnect().run("audit").exits(1).text())
         .contains("discarded")
         .doesNotContain("outboxctl replay");
 
@@ -164,6 +198,13 @@ class AuditIT {
 
     assertThat(totals(shop.ctl().run("audit", "-o", "json").exits(1)))
         .isEqualTo(Map.of("missing", 1, "discarded", 1, "quarantined", 1));
+
+    shop.await("SELECT quarantined_events = 1 FROM outbox_status");
+    shop.ctl()
+        .run("quarantine", "discard", "--all", "--topic", shop.name() + ".quarantine", "--yes")
+        .exits(0);
+    assertThat(totals(shop.ctl().run("audit", "-o", "json").exits(1)))
+        .isEqualTo(Map.of("missing", 1, "discarded", 2));
   }
 
   @Test
@@ -173,11 +214,11 @@ class AuditIT {
     row(1, "a", "NULL");
     row(2, "a", "NULL");
     shop.await("SELECT count(*) = 2 FROM outbox_held");
-    assertThat(totals(audit().exits(0))).isEqualTo(Map.of("parked", 1, "in_flight", 1));
+    assertThat(totals(audit().exits(1))).isEqualTo(Map.of("parked", 1, "in_flight", 1));
 
     shop.ctl().run("parked", "discard", id(1), "--yes").exits(0);
 
-    assertThat(totals(audit().exits(0))).containsEntry("discarded", 1);
+    assertThat(totals(audit().exits(1))).containsEntry("discarded", 1);
   }
 
   private Ctl.Result audit(String... options) {

@@ -63,6 +63,15 @@ class CleanupIT {
   }
 
   @Test
+  void should_fail_when_it_cannot_prune_the_inbox() throws Exception {
+    db.run("INSERT INTO inbox VALUES ('shipping', gen_random_uuid(), now() - interval '40 days')");
+
+    assertThat(db.ctl().withoutKafka().run("cleanup", "--inbox-keep", "2d", "--yes").exits(1).err())
+        .contains("add --bootstrap-server");
+    assertThat(db.ctl().run("cleanup", "--yes").exits(1).err()).contains("its topics are unknown");
+  }
+
+  @Test
   void should_keep_running_after_failures_and_cover_new_outboxes(@TempDir Path folder)
       throws Exception {
     Path log = folder.resolve("log");

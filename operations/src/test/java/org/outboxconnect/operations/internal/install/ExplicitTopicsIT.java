@@ -58,7 +58,7 @@ class ExplicitTopicsIT {
     ConsumerRecord<String, String> replayed = shop.records(topic, 4).get(3);
     assertThat(replayed.headers())
         .extracting(header -> header.key())
-        .containsExactlyInAnyOrder("tenant", "eventId", "outboxReplayId");
+        .containsExactlyInAnyOrder("tenant", "tenant", "eventId", "outboxReplayId");
     assertThat(replayed.headers().lastHeader("eventId").value()).asString(UTF_8).isEqualTo(id);
 
     shop.run("UPDATE outbox SET payload = jsonb_set(payload, '{headers, 0, 1}', '\"AA==\"')");
@@ -101,7 +101,7 @@ class ExplicitTopicsIT {
                 CurrentTransaction.jdbc(writer, () -> connection))) {
       connection.setAutoCommit(false);
       ProducerRecord<String, String> record = new ProducerRecord<>(topic, key, value);
-      record.headers().add("tenant", new byte[] {-1});
+      record.headers().add("tenant", new byte[] {-1}).add("tenant", new byte[] {1});
       producer.send(record).get();
       connection.commit();
     }

@@ -219,7 +219,8 @@ class ResetsAndMovesIT {
       blue.shell(
           "curl -fsS -X PATCH -H 'Content-Type: application/json' -d '{\"database.port\": \"%d\"}' %s/connectors/%s/config"
               .formatted(second.port(), Installation.connect().worker(0).restUrl(), shop.name()));
-      assertThat(onGreen.run("recover", "--yes").exits(0).text()).doesNotContain("may have lost");
+      assertThat(onGreen.run("recover", "--yes").exits(0).text())
+          .doesNotContain("may have been lost");
       green.run(write.formatted(6));
 
       Wait.require(

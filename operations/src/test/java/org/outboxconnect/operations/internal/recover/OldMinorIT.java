@@ -44,7 +44,7 @@ class OldMinorIT {
 
       assertThat(ctl.run("doctor").exits(1).out()).contains("slot-inactive");
 
-      assertThat(ctl.run("recover", "--yes").exits(0).text()).doesNotContain("may have lost");
+      assertThat(ctl.run("recover", "--yes").exits(0).text()).doesNotContain("may have been lost");
 
       // A crash would have closed this connection too.
       try (ResultSet row = sql.executeQuery("SELECT count(*) FROM outbox")) {

@@ -55,7 +55,7 @@ class RecoverIT {
         .startsWith("publication_");
 
     recover("--dry-run").exits(1);
-    assertThat(recover().exits(0).text()).doesNotContain("may have lost");
+    assertThat(recover().exits(0).text()).doesNotContain("may have been lost");
 
     shop.write(4, 4);
     assertThat(shop.delivered(4)).containsExactly("1", "2", "3", "4");
@@ -80,8 +80,8 @@ class RecoverIT {
     shop.write(1, 1);
     shop.run("SELECT pg_drop_replication_slot('outbox')");
 
-    Ctl.Result alone = shop.ctl().withoutConnect().run("recover", "--yes").exits(0);
-    assertThat(alone.text()).contains("Nothing to do", "a running connector replaces the slot");
+    Ctl.Result alone = shop.ctl().withoutConnect().run("recover", "--yes").exits(1);
+    assertThat(alone.text()).contains("Nothing to do", "creates a new slot by itself");
     assertThat(recover().exits(0).out()).contains("Resume").doesNotContain("Create");
 
     assertThat(shop.delivered(1)).containsExactly("1");
@@ -123,9 +123,9 @@ class RecoverIT {
     shop.await("SELECT possible_gap IS NOT NULL FROM outbox_status");
     shop.rest().awaitRunning(shop.name());
 
-    Ctl.Result result = recover("--output=json").exits(0);
+    Ctl.Result result = recover("--output=json").exits(1);
 
-    assertThat(result.err()).contains("may have lost", "outbox_clear_gap");
+    assertThat(result.err()).contains("may have been lost", "outbox_clear_gap");
     assertThat(shop.texts("SELECT possible_gap FROM outbox_status"))
         .containsExactly(result.json().at("/outboxes/0/possible_gap").asText());
     shop.run("SELECT outbox_clear_gap()");
@@ -166,7 +166,8 @@ class RecoverIT {
     Wait.require(
         "the task to fail", Installation.DEADLINE, () -> shop.rest().status(shop.name()).failed());
 
-    assertThat(recover().exits(0).out()).contains("another WAL history", "delete its offsets");
+    assertThat(recover().exits(1).text())
+        .contains("another WAL history", "delete its offsets", "may have been lost");
 
     Wait.require("event 2", Installation.DEADLINE, () -> shop.delivered(2).contains("2"));
   }
@@ -176,7 +177,7 @@ class RecoverIT {
     shop.start(shop.connector("outbox-cdc.json").with("database.hostname", "localhost"));
     shop.stopConnector();
 
-    assertThat(recover().exits(0).err()).contains("do not show whether", "--connector");
+    assertThat(recover().exits(1).err()).contains("do not show whether", "--connector");
     assertThat(shop.rest().status(shop.name()).state()).isEqualTo("STOPPED");
 
     recover("--connector", shop.name()).exits(0);
@@ -232,7 +233,8 @@ class RecoverIT {
     List<String> before = shop.texts(events);
     shop.run("SELECT pg_drop_replication_slot('outbox_2_1')", "DROP PUBLICATION outbox_2_1");
 
-    assertThat(recover().exits(0).out()).contains("Create what is missing");
+    assertThat(shop.ctl().withoutConnect().run("recover", "--yes").exits(0).out())
+        .contains("Create what is missing");
 
     assertThat(shop.texts(events)).isEqualTo(before).doesNotContain("0");
     assertThat(shop.texts("SELECT outbox_relay_obstacle() IS NULL")).containsExactly("t");

@@ -125,6 +125,18 @@ class ScanTest {
   }
 
   @Test
+  void should_not_pass_when_a_file_could_not_be_read() throws IOException {
+    Path clean = Files.createDirectory(tree.resolve("clean"));
+    Files.writeString(clean.resolve("Fine.java"), "class Fine {}\n");
+    Ctl.PLAIN.run("scan", clean.toString()).exits(0);
+
+    Files.writeString(clean.resolve("Broken.java"), "class Broken {\n");
+
+    assertThat(Ctl.PLAIN.run("scan", clean.toString()).exits(1).out())
+        .contains("1 could not be scanned");
+  }
+
+  @Test
   void should_not_call_a_directory_without_sources_clean() throws IOException {
     Ctl.PLAIN.run("scan", Files.createDirectory(tree.resolve("empty")).toString()).exits(2);
     Ctl.PLAIN.run("scan", tree.resolve("missing").toString()).exits(2);

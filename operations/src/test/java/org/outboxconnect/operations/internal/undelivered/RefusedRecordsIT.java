@@ -111,7 +111,7 @@ class RefusedRecordsIT {
     JsonNode shown = ctl("parked show --payload -o json " + id).exits(0).json();
     assertThat(shown.at("/event/later_events_waiting").asInt()).isEqualTo(2);
     assertThat(shown.at("/record/partition").asInt()).isEqualTo(MISSING_PARTITION);
-    assertThat(ctl("audit -o json").exits(0).json().get("totals").findValuesAsText("result"))
+    assertThat(ctl("audit -o json").exits(1).json().get("totals").findValuesAsText("result"))
         .containsExactlyInAnyOrder("parked", "in_flight");
     assertThat(ctl("recover -y").exits(0).out()).contains("Nothing to do");
 
