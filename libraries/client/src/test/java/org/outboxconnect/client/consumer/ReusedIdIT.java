@@ -1,5 +1,6 @@
 package org.outboxconnect.client.consumer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.client.consumer.Scene.header;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
+import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -27,6 +29,7 @@ class ReusedIdIT {
 
   @AutoClose private final Scene scene = new Scene(stack, 1);
   private final UUID id = UUID.randomUUID();
+  private volatile boolean isZDown = true;
 
   enum Mode {
     DEFAULT,
@@ -65,16 +68,7 @@ class ReusedIdIT {
   void should_keep_a_noticed_reuse_behind_a_waiting_key_across_a_restart() throws Exception {
     send(UUID.randomUUID(), "z", "Happened", "z");
     sendThreeKeys();
-    RunningConsumer first =
-        scene.start(
-            builder(Mode.PARALLEL)
-                .handler(
-                    (connection, message) -> {
-                      if ("z".equals(message.key())) {
-                        throw new ConnectException();
-                      }
-                      scene.effect(connection, message);
-                    }));
+    RunningConsumer first = scene.start(waitingForZ());
     scene.awaitParked(2);
     first.close();
 
@@ -83,6 +77,45 @@ class ReusedIdIT {
     DeadLetters.redrive(builder(Mode.PARALLEL));
 
     assertThat(scene.effects()).containsExactlyInAnyOrder("z", "a", "b", "c");
+  }
+
+  @Test
+  void should_not_dead_letter_a_reuse_before_an_earlier_record_that_a_restore_has_undone()
+      throws Exception {
+    UUID earlier = UUID.randomUUID();
+    send(UUID.randomUUID(), "z", "Happened", "z");
+    send(id, "a", "Happened", "a");
+    send(earlier, "b", "Happened", "b1");
+    scene.start(waitingForZ());
+    scene.awaitEffects(2);
+    undo(earlier, "b1");
+
+    send(id, "b", "Happened", "b2");
+    scene.awaitParked(1);
+
+    assertThat(scene.effectsOf("b")).containsExactly("b1");
+  }
+
+  @Test
+  void should_notice_that_a_restore_has_undone_a_redriven_record_behind_a_waiting_key()
+      throws Exception {
+    send(id, "a", "Happened", "a");
+    send(id, "b", "Happened", "b1");
+    RunningConsumer first = scene.start(failingForA(builder(Mode.RECORD)));
+    scene.awaitCommitted(2);
+    first.close();
+    assertThat(DeadLetters.redrive(failingForA(builder(Mode.PARALLEL))).applied()).isEqualTo(1);
+    send(UUID.randomUUID(), "z", "Happened", "z");
+    send(id, "b", "Happened", "b1");
+    send(UUID.randomUUID(), "b", "Happened", "b2");
+    scene.start(waitingForZ());
+    scene.awaitEffects(2);
+    undo(RecordIds.ofKeyAndType(id, "b".getBytes(UTF_8), "Happened"), "b1");
+
+    isZDown = false;
+    scene.awaitCommitted(5);
+
+    assertThat(reasons()).containsExactly("failed", "reused_id", "waits");
   }
 
   @Test
@@ -250,6 +283,28 @@ class ReusedIdIT {
                 }
               });
     };
+  }
+
+  /** The key z waits for a service, so the other keys run ahead of it. */
+  private InboxConsumer.Builder waitingForZ() {
+    return builder(Mode.PARALLEL)
+        .handler(
+            (connection, message) -> {
+              if (isZDown && "z".equals(message.key())) {
+                throw new ConnectException();
+              }
+              scene.effect(connection, message);
+            });
+  }
+
+  /** Removes a record's inbox row and its effect, as a restore would. */
+  private void undo(UUID inboxId, String value) throws SQLException {
+    assertThat(
+            stack.query(
+                "DELETE FROM inbox%s AND message_id = '%s' RETURNING 1".formatted(own(), inboxId)))
+        .hasSize(1);
+    stack.execute(
+        "DELETE FROM effect WHERE scene = '%s' AND value = '%s'".formatted(scene.name(), value));
   }
 
   private InboxConsumer.Builder failingForA(InboxConsumer.Builder builder) {

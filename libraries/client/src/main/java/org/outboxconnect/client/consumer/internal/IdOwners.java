@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
@@ -57,7 +58,9 @@ public final class IdOwners {
     /** The insert was rolled back. The record owns nothing, but its database is known. */
     ROLLED_BACK,
     /** The record is a dead letter, and needs the ID for its redrive. */
-    DEAD_LETTER
+    DEAD_LETTER,
+    /** The record became a dead letter because it reuses the ID. It owns nothing. */
+    REUSED
   }
 
   /** Holds checksums of the key and the type, so that long keys take no more memory. */
@@ -96,7 +99,13 @@ public final class IdOwners {
   /** Whether a dead letter of any database has, or recently had, the record's ID. */
   public synchronized boolean hasDeadLetter(Received.WithMessage record) {
     return stored.containsKey(record.inboxId())
-        || ownersOf(record).stream().anyMatch(owner -> owner.claim == Claim.DEAD_LETTER);
+        || ownersOf(record).stream()
+            .anyMatch(owner -> owner.claim == Claim.DEAD_LETTER || owner.claim == Claim.REUSED);
+  }
+
+  /** Makes {@link #hasDeadLetter} true for a record that was dead-lettered for reusing its ID. */
+  public synchronized void noteReuse(Received.WithMessage record) {
+    add(record, Owner.of(Claim.REUSED, ONLY_DATABASE, record));
   }
 
   /**
@@ -121,13 +130,16 @@ public final class IdOwners {
 
   /** Returns the dead letters that may have had the ID first. The stored ones have no order. */
   private List<Owner> firstDeadLetters(Received.WithMessage record, String database) {
-    List<Owner> rows = stored.get(record.inboxId());
-    return rows != null && database.equals(ONLY_DATABASE)
-        ? rows
-        : ownersOf(record).stream()
+    Optional<Owner> own =
+        ownersOf(record).stream()
             .filter(owner -> owner.has(Claim.DEAD_LETTER, database))
-            .limit(1)
-            .toList();
+            .findFirst();
+    List<Owner> rows = stored.get(record.inboxId());
+    if (rows == null || !database.equals(ONLY_DATABASE)) {
+      return own.stream().toList();
+    }
+    // A row has no event type, so prefer what this process knows about the same dead letter.
+    return rows.stream().map(row -> own.filter(row::matches).orElse(row)).toList();
   }
 
   /**

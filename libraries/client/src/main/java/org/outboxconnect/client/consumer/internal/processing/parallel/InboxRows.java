@@ -1,7 +1,7 @@
 package org.outboxconnect.client.consumer.internal.processing.parallel;
 
-import org.outboxconnect.client.internal.PostgresBackend;
-import org.outboxconnect.client.internal.Backend;
+import static java.util.Objects.requireNonNull;
+
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -13,6 +13,8 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
 import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
 import org.outboxconnect.client.consumer.internal.processing.transaction.ContextScope;
+import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.PostgresBackend;
 
 /**
  * Checks that the inbox still has the rows of records that the consumer has applied. A missing row
@@ -57,7 +59,7 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
   }
 
   private static List<UUID> idsOf(List<Pending> records) {
-    return records.stream().map(each -> each.readable().inboxId()).toList();
+    return records.stream().map(each -> requireNonNull(each.inboxId)).toList();
   }
 
   /**

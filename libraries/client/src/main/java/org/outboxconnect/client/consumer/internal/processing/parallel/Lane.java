@@ -123,11 +123,11 @@ final class Lane {
               }
             });
     task.record().isOfTenant = !applied.isInOwnDatabase();
-    // A record that a redrive has applied under another identity has no row with its own ID. Like a
-    // filtered record, it must not become a predecessor, whose missing row would suggest a restore.
-    if (!applied.accepted().contains(task.record().readable())) {
+    if (applied.accepted().isEmpty()) {
       return Outcome.FILTERED;
     }
+    // If a redrive has applied the record under another identity, its row has that identity.
+    task.record().inboxId = applied.accepted().get(0).inboxId();
     return applied.calls() > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }
 
@@ -160,8 +160,7 @@ final class Lane {
     public void checkBeforeInsert(Connection connection) throws SQLException {
       List<UUID> own = List.of(record.inboxId(), record.message().id());
       rows.require(
-          connection,
-          predecessors.stream().filter(each -> own.contains(each.readable().inboxId())).toList());
+          connection, predecessors.stream().filter(each -> own.contains(each.inboxId)).toList());
     }
 
     @Override
@@ -176,14 +175,23 @@ final class Lane {
   /**
    * Dead-letters a record with a reused ID before its turn. Only this process knows that the ID is
    * reused, so the partition's next owner would skip the record as a duplicate.
+   *
+   * @throws Restored as {@link #runAhead} does. A redrive could otherwise apply the record before
+   *     an earlier one of its key
    */
   void deadLetterAhead(Task<Pending> task, HandlerFailure reusedId) {
+    List<Pending> own = task.predecessors().stream().filter(each -> !each.isOfTenant).toList();
+    rows.requireInContexts(task.predecessors().stream().filter(each -> each.isOfTenant).toList());
     processor.process(
         task.record().record,
         reusedId,
         Counting.ON_FAILURE,
         findParked(task),
-        RecordTransactions::requireDurable);
+        tables -> {
+          requireCheckpoint(tables, task);
+          rows.require(tables.connection(), own);
+          RecordTransactions.requireDurable(tables);
+        });
     task.record().isDeadLetteredAhead = true;
   }
 
@@ -206,7 +214,10 @@ final class Lane {
     Pending pending = task.record();
     Received record = pending.record;
     ParkedRecords parked = findParked(task);
-    if (!pending.isDeadLetteredAhead) {
+    if (pending.isDeadLetteredAhead) {
+      // A redrive may have applied the record so long ago that the ID's owner is forgotten.
+      shared.settings().owners().noteReuse(pending.readable());
+    } else {
       // If the record already is a dead letter, send it again. Its row in inbox_parked does not
       // prove that the dead-letter topic has the record.
       topic.send(parked.redelivered(), stop);

@@ -1,5 +1,6 @@
 package org.outboxconnect.client.consumer.internal.processing.parallel;
 
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
@@ -56,6 +57,9 @@ final class Pending {
    * {@code MessageContext} has selected.
    */
   boolean isOfTenant;
+
+  /** The ID of the record's inbox row, or null if the record has not run ahead. */
+  @Nullable UUID inboxId;
 
   /** Whether this process has made the record a dead letter before its turn. */
   boolean isDeadLetteredAhead;
