@@ -12,8 +12,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
  * Marks a method that applies each event from Kafka once. The method runs in a Spring transaction
  * that also records the event in the inbox. If the method throws, the transaction rolls back and
  * the event is retried. After the last attempt, the event is dead-lettered. A failure to connect to
- * another service is treated differently: the event is not dead-lettered, and its partition waits
- * until that service is available.
+ * another service is treated differently: the partition waits for that service, and the attempts
+ * count only after {@code max-wait}.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
@@ -74,8 +74,8 @@ public @interface InboxEventListener {
   Class<? extends Throwable>[] retryOn() default {};
 
   /**
-   * Exceptions that mean that a service which the method needs is down. The event is not
-   * dead-lettered, and its partition waits until the service is available.
+   * Exceptions that mean that a service which the method needs is down. The event's partition waits
+   * for that service, and the attempts count only after {@code max-wait}.
    */
   Class<? extends Throwable>[] waitOn() default {};
 
