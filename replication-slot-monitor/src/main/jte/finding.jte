@@ -1,5 +1,5 @@
 @import org.outboxconnect.diagnosis.internal.status.*
-@import org.outboxconnect.diagnosis.internal.rules.FindingKind
+@import org.outboxconnect.diagnosis.internal.rules.Condition
 @param Incident incident
 @param Overview page
 !{Finding finding = incident.cause();}
@@ -7,7 +7,7 @@
 !{String database = page.database(finding);}
 !{Subject subject = finding.subject();}
 <article class="card finding ${Level.of(finding).css()}${stale ? " stale" : ""}">
-  @template.header(subject.fullName(), Level.of(finding), state = finding.kind() == FindingKind.STATUS_UNKNOWN ? "" : Format.words(finding.kind()))
+  @template.header(subject.fullName(), Level.of(finding), state = finding.kind() == Condition.STATUS_UNKNOWN ? "" : Format.words(finding.kind()))
   <p class="quiet small">${Words.label(subject.type())}@if(subject.type() != Subject.Type.SERVER) on ${subject.server()}@endif${database.isEmpty() ? "" : " (" + database + ")"}${stale ? ", as of the last successful poll" : ""}</p>
   <p class="cause">@template.text(finding.cause() + ".")</p>
   @for(Finding effect : incident.effects())

@@ -13,7 +13,6 @@ import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 
 /** A slot watched over hours, a look every 15 seconds of a clock that nobody waits for. */
 public final class Scene {
@@ -34,9 +33,7 @@ public final class Scene {
   }
 
   public Scene(Set<String> expected) {
-    assessor =
-        new Assessor(
-            new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
+    assessor = new Assessor(expected, Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
   }
 
   /** Twenty minutes of a healthy slot. */

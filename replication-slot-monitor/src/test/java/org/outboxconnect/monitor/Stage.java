@@ -23,7 +23,6 @@ import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
@@ -63,8 +62,7 @@ public final class Stage implements AutoCloseable {
     this.server = server;
     this.poller = poller(server);
     this.assessor =
-        new Assessor(
-            new Expectations(plan.expected()), plan.limits(), plan.thresholds(), Commands.UNKNOWN);
+        new Assessor(plan.expected(), plan.limits(), plan.thresholds(), Commands.UNKNOWN);
   }
 
   private ServerPoller poller(PostgresServer server) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.monitor.deploy.RuleFiles.Alert;
 
@@ -41,7 +41,7 @@ class AlertRulesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SLOT_LOST", "SLOT_MISSING"})
-  void should_advise_recovery_and_claim_no_loss_when_a_slot_is_gone(FindingKind kind)
+  void should_advise_recovery_and_claim_no_loss_when_a_slot_is_gone(Condition kind)
       throws IOException {
     String rules = Files.readString(Yaml.ROOT.resolve("deploy/prometheus/outbox-alerts.rules.yml"));
     String rule =
@@ -72,8 +72,8 @@ class AlertRulesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(FindingKind.class)
-  void should_have_a_rule_for_every_finding(FindingKind kind) {
+  @EnumSource(Condition.class)
+  void should_have_a_rule_for_every_finding(Condition kind) {
     // These rules match a gauge, which is exported whenever their condition holds.
     String selector =
         switch (kind) {
@@ -119,7 +119,7 @@ class AlertRulesTest {
   /** So is an alert on a state that doesn't exist. */
   @Test
   void should_ask_only_for_states_that_exist() {
-    assertStates("finding", labels(Arrays.stream(FindingKind.values())));
+    assertStates("finding", labels(Arrays.stream(Condition.values())));
     assertStates("outbox_slot_severity", labels(Arrays.stream(Severity.values())));
     assertStates("outbox_slot_wal_status", Set.of("reserved", "extended", "unreserved", "lost"));
     assertStates(

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 
-/** Generates the table of conditions in Troubleshooting from {@link FindingKind}. */
+/** Generates the table of conditions in Troubleshooting from {@link Condition}. */
 class ConditionsPageTest {
 
   private static final Path PAGE = Yaml.ROOT.resolve("docs/operations/troubleshooting.md");
@@ -36,8 +36,8 @@ class ConditionsPageTest {
     StringBuilder table =
         new StringBuilder(
             "| The monitor's finding | The rule of `doctor` | Alert and remedy |\n|---|---|---|\n");
-    Stream.of(FindingKind.values())
-        .sorted(Comparator.comparing(FindingKind::label))
+    Stream.of(Condition.values())
+        .sorted(Comparator.comparing(Condition::label))
         .forEach(
             kind ->
                 table.append(

@@ -13,7 +13,6 @@ import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.Look;
 
 /** Plays the recording to the core: what is said in which scene. */
@@ -26,8 +25,7 @@ final class Replay {
   /** All that is more than "all is well", by scene, as "verdict severity: cause". */
   static Map<String, Set<String>> words(Thresholds thresholds) {
     Assessor assessor =
-        new Assessor(
-            new Expectations(Set.of(Look.SLOT)), Limits.UNKNOWN, thresholds, Commands.UNKNOWN);
+        new Assessor(Set.of(Look.SLOT), Limits.UNKNOWN, thresholds, Commands.UNKNOWN);
     ServerHistory history = new ServerHistory();
     Map<String, Set<String>> words = new LinkedHashMap<>();
     for (Recording.Take take : RECORDING) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.FreePorts;
 
@@ -144,7 +144,7 @@ class DiagnosisAgreementIT {
   }
 
   private static void checkAgreement(SoftAssertions softly, Situation situation, Outputs today) {
-    FindingKind kind = situation.kind;
+    Condition kind = situation.kind;
     if (kind == null) {
       checkHealthy(softly, today);
       return;
@@ -177,7 +177,7 @@ class DiagnosisAgreementIT {
         .allMatch(today.facts()::contains);
   }
 
-  private static boolean finds(ToolOutput monitor, FindingKind kind) {
+  private static boolean finds(ToolOutput monitor, Condition kind) {
     String series = "metric outbox_finding_severity\\{.*finding=\"%s\".*".formatted(kind.label());
     return monitor.has("monitor.findings[%s]".formatted(kind.label()))
         && monitor.facts().stream().anyMatch(fact -> fact.matches(series));

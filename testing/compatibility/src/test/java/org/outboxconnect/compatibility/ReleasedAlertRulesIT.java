@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.testing.RequiredTool;
 
 /**
@@ -68,7 +68,7 @@ class ReleasedAlertRulesIT {
 
     assertThat(selected)
         .contains("slot_missing", "task_failed")
-        .isSubsetOf(Stream.of(FindingKind.values()).map(FindingKind::label).toList());
+        .isSubsetOf(Stream.of(Condition.values()).map(Condition::label).toList());
   }
 
   @ParameterizedTest

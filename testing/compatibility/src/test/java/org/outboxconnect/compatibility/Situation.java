@@ -3,7 +3,7 @@ package org.outboxconnect.compatibility;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 
 /** A state of an installation, and what the tools must say about it. */
 final class Situation {
@@ -22,7 +22,7 @@ final class Situation {
   final List<String> withdrawn = new ArrayList<>();
 
   /** The condition that all tools must name; null if nothing is wrong. */
-  @Nullable FindingKind kind;
+  @Nullable Condition kind;
 
   /** A regular expression for that condition in the words of {@code status}. */
   String statusWords = "";
@@ -79,7 +79,7 @@ final class Situation {
     return this;
   }
 
-  Situation is(FindingKind condition, String wordsOfStatus) {
+  Situation is(Condition condition, String wordsOfStatus) {
     kind = condition;
     statusWords = wordsOfStatus;
     rule = condition.rule();

@@ -8,7 +8,7 @@ import static org.outboxconnect.compatibility.Situation.sqlite;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 
 /** The situations of {@link DiagnosisAgreementIT}. Times are backdated, so that nothing waits. */
 final class Situations {
@@ -37,11 +37,11 @@ final class Situations {
     return List.of(
         cdc("relay behind")
             .after(behind("10 minutes"))
-            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
+            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
         cdc("publish error ten seconds ago")
             .after(
                 "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
-            .is(FindingKind.PUBLISH_ERRORS, "TimeoutException")
+            .is(Condition.PUBLISH_ERRORS, "TimeoutException")
             .showing("status.exit=0", "doctor.exit=0"),
         cdc("parked event")
             .after(
@@ -51,20 +51,20 @@ final class Situations {
                 VALUES ('outbox', 1, 'outbox', gen_random_uuid(), pg_current_wal_lsn(), now(), 'order.events', 'parked',
                   'RecordTooLargeException', 1, '{}', '{}', '{}', 0)
                 """)
-            .is(FindingKind.EVENTS_PARKED, "are parked"),
+            .is(Condition.EVENTS_PARKED, "are parked"),
         cdc("quarantined events")
             .after("UPDATE outbox_registry SET quarantined_events = 2")
-            .is(FindingKind.EVENTS_QUARANTINED, "quarantined them"),
+            .is(Condition.EVENTS_QUARANTINED, "quarantined them"),
         cdc("dead letter")
             .after(
                 """
                 INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)
                 VALUES ('billing', 'order.events', 0, 0, 'failed', 3)
                 """)
-            .is(FindingKind.DEAD_LETTERS, "dead-lettered"),
+            .is(Condition.DEAD_LETTERS, "dead-lettered"),
         cdc("possible gap")
             .after("SELECT outbox_note_gap('outbox', 'the database was restored')")
-            .is(FindingKind.POSSIBLE_GAP, "may have been lost|was restored"));
+            .is(Condition.POSSIBLE_GAP, "may have been lost|was restored"));
   }
 
   private static List<Situation> slots() {
@@ -72,31 +72,31 @@ final class Situations {
         cdc("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
-            .is(FindingKind.SLOT_MISSING, "slot .*does not exist")
+            .is(Condition.SLOT_MISSING, "slot .*does not exist")
             .onlyWarning(),
         cdc("slot lost")
             .after(Situations::invalidateSlot)
-            .is(FindingKind.SLOT_LOST, "invalidated")
+            .is(Condition.SLOT_LOST, "invalidated")
             .onlyWarning(),
         cdc("slot inactive for ten minutes")
             .after(Scene::disconnectFromSlot)
             .after(behind("10 minutes"))
-            .is(FindingKind.NO_CONSUMER, "(?i)no connector is (reading|connected to) the slot"),
+            .is(Condition.NO_CONSUMER, "(?i)no connector is (reading|connected to) the slot"),
         cdc("publication without inserts")
             .after("ALTER PUBLICATION outbox SET (publish = 'update')")
-            .is(FindingKind.PUBLICATION_WRONG, "does not publish all inserts")
+            .is(Condition.PUBLICATION_WRONG, "does not publish all inserts")
             .onlyWarning(),
         cdc("publication without the heartbeat table")
             .after("ALTER PUBLICATION outbox DROP TABLE outbox_heartbeat")
-            .is(FindingKind.NEEDS_REPAIR, "lacks outbox_heartbeat"),
+            .is(Condition.NEEDS_REPAIR, "lacks outbox_heartbeat"),
         oneTable("slot inactive")
             .after(Scene::disconnectFromSlot)
             .withThresholds("inactive-warning: 1s")
-            .is(FindingKind.NO_CONSUMER, "no connector is reading the slot"),
+            .is(Condition.NO_CONSUMER, "no connector is reading the slot"),
         oneTable("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
-            .is(FindingKind.SLOT_MISSING, "slot does not exist")
+            .is(Condition.SLOT_MISSING, "slot does not exist")
             .showing("check=CRITICAL"));
   }
 
@@ -104,7 +104,7 @@ final class Situations {
     return List.of(
         cdc("only synchronous standby down")
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
-            .is(FindingKind.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
+            .is(Condition.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
             .withoutRule("The monitor's rules find standby-blocks-commits")
             .showing("status.exit=1", "doctor.exit=0", "check=CRITICAL"),
         cdc("standby that holds the slot back")
@@ -112,36 +112,36 @@ final class Situations {
             .after(scene -> scene.set("synchronized_standby_slots", "replica"))
             .after(WRITE)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m")
-            .is(FindingKind.LAGGING, "slot waits for .replica.")
+            .is(Condition.LAGGING, "slot waits for .replica.")
             .withRule("standby-blocks-slot"),
         cdc("long transaction near the slot's limit")
             .after(Situations::pinWal)
             .repeating(Scene::beat)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m, transaction-warning: 2s")
-            .is(FindingKind.TRANSACTION_PINNED, "nightly-import"));
+            .is(Condition.TRANSACTION_PINNED, "nightly-import"));
   }
 
   private static List<Situation> connectors() {
     return List.of(
         cdc("connector paused")
             .after(scene -> scene.connect.setStates("PAUSED", "PAUSED"))
-            .is(FindingKind.CONNECTOR_STOPPED, "is PAUSED"),
+            .is(Condition.CONNECTOR_STOPPED, "is PAUSED"),
         cdc("connector unassigned")
             .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
             .after(Scene::disconnectFromSlot)
-            .is(FindingKind.CONNECTOR_STOPPED, "is UNASSIGNED")
+            .is(Condition.CONNECTOR_STOPPED, "is UNASSIGNED")
             .showing("check=WARNING"),
         cdc("task failed")
             .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
             .after(Scene::disconnectFromSlot)
-            .is(FindingKind.TASK_FAILED, "is FAILED|has failed"),
+            .is(Condition.TASK_FAILED, "is FAILED|has failed"),
         cdc("connector missing")
             .after(scene -> scene.connect.delete())
             .after(Scene::disconnectFromSlot)
-            .is(FindingKind.CONNECTOR_MISSING, "no connector"),
+            .is(Condition.CONNECTOR_MISSING, "no connector"),
         cdc("Connect unreachable")
             .after(scene -> scene.connect.stopAnswering())
-            .is(FindingKind.CONNECT_UNREACHABLE, "Cannot reach Kafka Connect")
+            .is(Condition.CONNECT_UNREACHABLE, "Cannot reach Kafka Connect")
             .withoutRule("Cannot reach Kafka Connect")
             .showing("status.exit=3", "doctor.exit=3"));
   }
@@ -150,12 +150,12 @@ final class Situations {
     return List.of(
         sqlite("idle, and the relay ended ten minutes ago")
             .after("UPDATE outbox_relay SET expires_at = (unixepoch() - 600) * 1000000")
-            .is(FindingKind.NO_RELAY, "(?i)no relay is polling")
+            .is(Condition.NO_RELAY, "(?i)no relay is polling")
             .showing("status.exit=1", "check=WARNING"),
         sqlite("publish error ten seconds ago")
             .after(
                 "REPLACE INTO outbox_state (id, publish_errors, last_error, last_error_at) VALUES (1, 1, 'TimeoutException', (unixepoch() - 10) * 1000000)")
-            .is(FindingKind.PUBLISH_ERRORS, "TimeoutException")
+            .is(Condition.PUBLISH_ERRORS, "TimeoutException")
             .showing("status.exit=0", "doctor.exit=0"),
         sqlite("relay behind")
             .after(
@@ -163,10 +163,10 @@ final class Situations {
                 INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
                 VALUES ('00000000-0000-0000-0000-000000000002', 'order', '1', 'Placed', '{}', (unixepoch() - 600) * 1000000)
                 """)
-            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
+            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
         sqlite("index dropped")
             .after("DROP INDEX outbox_unpublished")
-            .is(FindingKind.SERVER_UNREACHABLE, "outbox_unpublished") // every poll fails
+            .is(Condition.SERVER_UNREACHABLE, "outbox_unpublished") // every poll fails
             .withRule("statement-rejected"));
   }
 

@@ -13,6 +13,11 @@ package org.outboxconnect.storeadmin;
 public record Finding(
     boolean isError, String rule, String subject, String problem, String impact, String fix) {
 
+  /** Returns a copy with another fix. */
+  public Finding withFix(String other) {
+    return new Finding(isError, rule, subject, problem, impact, other);
+  }
+
   /** Formats the finding as an error message with a hint. */
   public String message() {
     return "%s. %s. [Hint: %s]".formatted(problem, impact, fix);

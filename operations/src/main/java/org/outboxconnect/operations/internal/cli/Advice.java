@@ -1,9 +1,10 @@
 package org.outboxconnect.operations.internal.cli;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.server.ConnectClient;
@@ -17,10 +18,6 @@ import org.outboxconnect.storeadmin.internal.StoreUrl;
  * environment.
  */
 final class Advice {
-
-  private static final Pattern COMMAND =
-      Pattern.compile(
-          "((?<=`)outboxctl spill|outboxctl (?:recover|drop-slot|(?:un)?install|doctor|status|audit|replay|cleanup|(?:parked|quarantine|dead-letters) (?:list|retry|discard)))\\b( --connect URL)?(?=([^`]*))");
 
   private final RootCommand root;
 
@@ -38,28 +35,37 @@ final class Advice {
     this.root = root;
   }
 
-  String complete(String text, @Nullable String schema) {
-    return COMMAND
-        .matcher(text)
-        .replaceAll(
-            command -> {
-              StringBuilder completed = new StringBuilder(command.group(1));
-              options(schema)
-                  .forEach(
-                      (option, value) -> {
-                        if (!command.group(3).matches("(?s)(?: --[^,;]*)? " + option + " .*")) {
-                          completed.append(" " + option + " " + TerminalText.shellWord(value));
-                        }
-                      });
-              String variable = root.terminal.environment().getOrDefault("OUTBOXCTL_CONNECT", "");
-              if (command.group(2) != null && root.connect == null && variable.isBlank()) {
-                completed.append(command.group(2));
-              }
-              return Matcher.quoteReplacement(completed.toString());
-            });
+  /** Completes each outboxctl command that the text has in backticks. */
+  String complete(String text) {
+    String[] parts = text.split("`", -1);
+    for (int code = 1; code < parts.length - 1; code += 2) {
+      if (parts[code].startsWith("outboxctl ")) {
+        parts[code] = withOptions(parts[code]);
+      }
+    }
+    return String.join("`", parts);
   }
 
-  private Map<String, String> options(@Nullable String schema) {
+  /** Inserts the options that a command line lacks. A known address replaces its placeholder. */
+  private String withOptions(String command) {
+    List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+    int placeholder = Collections.indexOfSubList(words, List.of("--connect", "URL"));
+    if (placeholder >= 0 && root.valueOf("connect", root.connect).isPresent()) {
+      words.subList(placeholder, placeholder + 2).clear();
+    }
+    List<String> added = new ArrayList<>();
+    options()
+        .forEach(
+            (option, value) -> {
+              if (!words.contains(option)) {
+                added.addAll(List.of(option, TerminalText.shellWord(value)));
+              }
+            });
+    words.addAll((int) words.stream().takeWhile(word -> !word.startsWith("--")).count(), added);
+    return String.join(" ", words);
+  }
+
+  private Map<String, String> options() {
     Map<String, String> options = new LinkedHashMap<>();
     try {
       if (root.url != null) {
@@ -75,7 +81,7 @@ final class Advice {
       // running command reports the invalid value itself.
       return Map.of();
     }
-    options.compute("--schema", (option, old) -> schema != null ? schema : schemaOfRun());
+    options.compute("--schema", (option, old) -> schemaOfRun());
     options.compute("--connector", (option, old) -> root.connector);
     options.compute("--bootstrap-server", (option, old) -> root.bootstrapServer);
     options.compute("--command-config", (option, old) -> root.commandConfig);

@@ -207,7 +207,7 @@ public final class Context implements AutoCloseable {
    * relay the given outbox, which is usually one connector, or one per shard.
    */
   public List<Connector> connectorsOf(Outbox outbox) {
-    List<Connector> selected = selectedConnectors();
+    List<Connector> selected = selected(connect().connectors());
     return connectorName().isEmpty()
         ? Connector.relaying(outbox, database().url(), selected)
         : selected;
@@ -215,10 +215,9 @@ public final class Context implements AutoCloseable {
 
   /**
    * Returns the connector that {@code --connector} names, including all of its shards. Without that
-   * option, it returns all connectors of the Connect cluster.
+   * option, it returns all given connectors.
    */
-  public List<Connector> selectedConnectors() {
-    List<Connector> all = connect().connectors();
+  public List<Connector> selected(List<Connector> all) {
     List<Connector> named =
         all.stream().filter(each -> connectorName().map(each::hasName).orElse(true)).toList();
     if (named.isEmpty() && connectorName().isPresent()) {

@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
@@ -43,16 +42,7 @@ public final class Output {
    * the connection options with which outboxctl was started, such as {@code --url}.
    */
   public String advice(String text) {
-    return advice.complete(text, null);
-  }
-
-  /**
-   * Completes the outboxctl commands in a text like {@link #advice(String)}, and also adds the
-   * given schema as {@code --schema}. Use this method if the database has outbox installations in
-   * several schemas, and the text is about one of those installations.
-   */
-  public String advice(String text, @Nullable String schema) {
-    return advice.complete(text, schema);
+    return advice.complete(text);
   }
 
   /** Whether the output is JSON. */

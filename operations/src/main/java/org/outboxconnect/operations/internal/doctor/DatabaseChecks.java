@@ -1,14 +1,12 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
@@ -56,14 +54,14 @@ final class DatabaseChecks {
       WHERE obstacle IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_slots WHERE slot_name = slot AND spill_checked_at > now() - interval '1 hour')
       """;
 
-  private static final String WAITING = "Events are not delivered";
-
   private final Context context;
   private final PostgresDatabase database;
   private final Report report;
+  private final StoreChecks store;
   private final Set<String> watchedSlots = new HashSet<>();
 
-  DatabaseChecks(Context context, Report report) {
+  DatabaseChecks(Context context, Report report, StoreChecks store) {
+    this.store = store;
     this.context = context;
     this.database = context.database();
     this.report = report;
@@ -81,7 +79,7 @@ final class DatabaseChecks {
           SchemaPart.OUTBOX.upgradeHint());
       return List.of();
     } else if (home == null || database.locate("outbox_registry").isEmpty()) {
-      new NoRegistryChecks(context, database, report).run();
+      store.run(found -> found);
       return List.of();
     }
     new PostgresAdmin(database).requireOneOwner();
@@ -93,11 +91,10 @@ final class DatabaseChecks {
     List<String> tables = outboxes.stream().map(Outbox::table).toList();
     report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
     report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
-    new OneTableChecks(context, report).runBesideInstallation();
     for (String other : database.schemasWith("outbox_registry")) {
       if (!database.holds("SELECT quote_ident(?) = ?", other, home)) {
         report.unchecked(
-            "The installation in schema " + other,
+            "The grants and settings of the installation in schema " + other,
             "run `outboxctl doctor --schema %s`.".formatted(TerminalText.shellWord(other)));
       }
     }
@@ -106,34 +103,19 @@ final class DatabaseChecks {
           "no-relay",
           database.url().database(),
           "No outbox is registered",
-          WAITING,
+          "Events are not delivered",
           PostgresAdmin.EMPTY);
       return outboxes;
     }
-    for (Finding found : storeFindings(outboxes)) {
-      String fix =
-          found.rule().equals("outbox-problem")
-              ? remedy(Registry.get(database, found.subject()), found.fix())
-              : found.fix();
-      report.add(
-          found.isError(), found.rule(), found.subject(), found.problem(), found.impact(), fix);
-    }
-    if (outboxes.stream()
-        .noneMatch(
-            state -> state.needsSlot() || state.isPolled() || report.hasError(state.table()))) {
-      withoutRelay(outboxes);
-    }
+    store.run(found -> withRemedy(found, outboxes));
     for (Outbox state : outboxes) {
       if (state.needsSlot()) {
         slots(state);
         copies(state);
       }
     }
-    List<String> slots =
-        outboxes.stream().filter(Outbox::needsSlot).flatMap(each -> each.slots().stream()).toList();
-    if (!slots.isEmpty()) {
-      ServerRisks.of(database, slots).forEach(report::add);
-      report.omitTrends();
+    if (outboxes.stream().anyMatch(Outbox::needsSlot)) {
+      ServerRisks.of(database).forEach(report::add);
     }
     if (!new PostgresAdmin(database).isOutdated()) {
       report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
@@ -146,60 +128,24 @@ final class DatabaseChecks {
     return outboxes;
   }
 
-  private List<Finding> storeFindings(List<Outbox> outboxes) throws SQLException {
-    List<Finding> findings = new ArrayList<>();
-    try {
-      StoreChecks.run(new PostgresAdmin(database), findings::add);
-    } catch (RuntimeException failure) {
-      findings.forEach(report::add);
-      throw failure;
+  /** Replaces the usual fix if the schema was reset, or the database is a copy of another. */
+  private Finding withRemedy(Finding found, List<Outbox> outboxes) throws SQLException {
+    Outbox outbox =
+        outboxes.stream()
+            .filter(each -> each.table().equals(found.subject()))
+            .findFirst()
+            .orElse(null);
+    if (outbox == null
+        ? !found.rule().equals("no-relay")
+        : !found.rule().equals("outbox-problem")) {
+      return found;
     }
-    for (Outbox outbox : outboxes) {
-      List<Finding> own =
-          findings.stream().filter(one -> one.subject().equals(outbox.table())).toList();
-      List<Finding> explained = new StandbySlots(database, outbox).explain(own);
-      if (!explained.equals(own)) {
-        findings.removeAll(own);
-        findings.addAll(explained);
-      }
+    if (outbox == null || !outbox.usesSlot()) {
+      return LeftoverSlot.remedy(context).map(found::withFix).orElse(found);
     }
-    for (Finding found : List.copyOf(findings)) {
-      if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
-        // Without --production, report a standby that blocks commits only as advice, which does not
-        // affect the exit code.
-        findings.remove(found);
-        report.adviseOfAlert(found);
-      }
-    }
-    return findings;
-  }
-
-  private void withoutRelay(List<Outbox> outboxes) throws Exception {
-    List<String> reasons = new ArrayList<>(List.of("No relay has registered"));
-    report.ifPermitted(
-        "The slot",
-        () ->
-            reasons.add(
-                String.valueOf(
-                    database.text(
-                        "SELECT outbox_relay_obstacle(?::regclass)", outboxes.get(0).table()))));
-    report.error(
-        "no-relay",
-        database.url().database(),
-        String.join(", and ", reasons),
-        WAITING,
-        LeftoverSlot.remedy(context)
-            .orElse(
-                "run `outboxctl install --connect URL`. If an installation has failed half-way, repeat its command instead, with all its options"));
-  }
-
-  private String remedy(Outbox outbox, String usual) throws SQLException {
-    Optional<String> afterReset =
-        outbox.usesSlot() ? Optional.empty() : LeftoverSlot.remedy(context);
-    if (afterReset.isPresent()) {
-      return afterReset.get();
-    }
-    return outbox.original(database) != null ? Registration.remedyForCopy(database) : usual;
+    return outbox.original(database) == null
+        ? found
+        : found.withFix(Registration.remedyForCopy(database));
   }
 
   /**
@@ -227,32 +173,36 @@ final class DatabaseChecks {
         limit == null
             ? "nothing bounds its WAL, which can fill the disk, because max_slot_wal_keep_size is unlimited"
             : "it retains up to %s of WAL, until PostgreSQL invalidates it".formatted(limit);
-    String unscheduled =
-        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above auto --yes` every minute (docs/operations/spilling.md)]";
-    String refused =
-        "Spill would not drop slot %s, because %s. If its connector stalls, %s. [Hint: remove that cause (docs/operations/spilling.md#refusals)]";
-    database
-        .query(
+    for (Unprotected each :
+        database.query(
             UNPROTECTED,
-            row ->
-                row.getString(2) == null
-                    ? unscheduled.formatted(row.getString(1), risk)
-                    : refused.formatted(row.getString(1), row.getString(2), risk),
-            (Object) slots)
-        .forEach(this::reportUnprotected);
+            row -> new Unprotected(row.getString(1), row.getString(2)),
+            (Object) slots)) {
+      Hinted text = each.describe(risk);
+      if (report.isProduction) {
+        report.warn(
+            "spill-schedule",
+            database.url().database(),
+            text.problem(),
+            "WAL accumulates during a long outage",
+            text.hint());
+      } else {
+        report.advise("spill-schedule", text.message());
+      }
+    }
   }
 
-  private void reportUnprotected(String text) {
-    if (report.isProduction) {
-      Hinted parts = Hinted.parse(text);
-      report.warn(
-          "spill-schedule",
-          database.url().database(),
-          parts.problem(),
-          "WAL accumulates during a long outage",
-          parts.hint());
-    } else {
-      report.advise("spill-schedule", text);
+  private record Unprotected(String slot, @Nullable String obstacle) {
+    Hinted describe(String risk) {
+      return obstacle == null
+          ? new Hinted(
+              "No spill has checked slot %s in the last hour. If its connector stalls, %s"
+                  .formatted(slot, risk),
+              "run `outboxctl spill --above auto --yes` every minute (docs/operations/spilling.md)")
+          : new Hinted(
+              "Spill would not drop slot %s, because %s. If its connector stalls, %s"
+                  .formatted(slot, obstacle, risk),
+              "remove that cause (docs/operations/spilling.md#refusals)");
     }
   }
 
@@ -265,7 +215,8 @@ final class DatabaseChecks {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {
       return;
     }
-    for (StandbySlots.Entry entry : new StandbySlots(database, state).doubtfulCopies()) {
+    for (StandbySlots.Entry entry :
+        new StandbySlots(database, state.table(), state.slots()).doubtfulCopies()) {
       if (entry.copy().isSuspect()) {
         report.warn(
             "standby-unsynced",
@@ -292,20 +243,6 @@ final class DatabaseChecks {
           "wal_level is " + walLevel,
           "No slot can be created, so the connector cannot stream events",
           "run `ALTER SYSTEM SET wal_level = logical`, and restart PostgreSQL; or run `outboxctl install --relay polling`");
-    }
-    if (!hasProblem(state)) {
-      for (String slot :
-          database.query(
-              "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ANY (?::text[]) AND NOT active",
-              row -> row.getString(1),
-              (Object) slots)) {
-        report.error(
-            "slot-inactive",
-            "slot " + slot,
-            "No connector is reading the slot",
-            WAITING + ", and WAL accumulates",
-            "resume or repair the connector; if there is none, create it with `outboxctl install --connect URL`");
-      }
     }
     for (String other :
         database.query(

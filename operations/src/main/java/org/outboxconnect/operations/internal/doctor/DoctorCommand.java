@@ -2,18 +2,15 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
+import org.outboxconnect.operations.internal.server.Cluster;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.InboxOptions;
-import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,12 +32,7 @@ public final class DoctorCommand extends Subcommand {
       description = "Further event topics to check, such as those that have no event yet.")
   private List<String> topics = new ArrayList<>();
 
-  @Option(
-      names = "--ignore",
-      paramLabel = "RULE",
-      split = ",",
-      description = "Rules whose findings you accept.")
-  private Set<String> ignored = new HashSet<>();
+  @Mixin private RuleList rules = new RuleList();
 
   @Option(
       names = "--production",
@@ -68,27 +60,10 @@ public final class DoctorCommand extends Subcommand {
     }
     InboxChecks inbox = new InboxChecks(inboxOptions);
     Report report = new Report(context, production);
-    boolean database =
-        report.attempt(
-            "The database",
-            () ->
-                StoreChecks.run(
-                    context.store(),
-                    found ->
-                        report.add(
-                            found.isError(),
-                            found.rule().equals(FindingKind.EVENTS_PARKED.rule())
-                                ? Report.EVENTS_PARKED
-                                : found.rule(),
-                            found.subject(),
-                            found.problem(),
-                            found.impact(),
-                            found.fix())));
-    checkConnect(context, report, false);
-    if (database) {
-      report.attempt(
-          "The monitor's rules", () -> advise(context, report, context.store().outboxes()));
-    }
+    Cluster cluster = Cluster.read(context);
+    StoreChecks store = new StoreChecks(context, report, cluster);
+    boolean database = report.attempt("The database", () -> store.run(StoreChecks::withStoreName));
+    checkConnect(context, report, cluster, store, false);
     return finish(context, report, database ? inbox : null);
   }
 
@@ -107,52 +82,34 @@ public final class DoctorCommand extends Subcommand {
     }
     InboxChecks inbox = new InboxChecks(inboxOptions);
     Report report = new Report(context, production);
+    Cluster cluster = Cluster.read(context);
+    StoreChecks store = new StoreChecks(context, report, cluster);
     boolean database =
         report.server(
             "The database",
             context.hasDatabase(),
             "--url",
-            () -> outboxes.addAll(new DatabaseChecks(context, report).run()));
-    boolean connect = checkConnect(context, report, database);
+            () -> outboxes.addAll(new DatabaseChecks(context, report, store).run()));
+    boolean connect = checkConnect(context, report, cluster, store, database);
     if (database) {
       report.attempt(
           "Neighbours",
           () -> new NeighbourChecks(context, report, connect).run(outboxes, connectors, relays));
       report.attempt("The inbox", () -> InboxChecks.definition(context.database(), report));
-      report.attempt(
-          "The monitor's rules",
-          () -> advise(context, report, outboxes.stream().map(Outbox::table).toList()));
     }
     return finish(context, report, database ? inbox : null);
   }
 
-  /**
-   * Evaluates the rules with which the monitor raises alerts, and reports the problems that this
-   * command's own checks have not found. These problems are reported as advice, which does not
-   * affect the exit code.
-   */
-  private void advise(Context context, Report report, List<String> tables) {
-    if (tables.isEmpty()) {
-      return;
-    }
-    MonitorView monitor = MonitorView.of(context);
-    if (!monitor.failure().isEmpty()) {
-      report.unchecked("The monitor's rules", monitor.failure());
-    }
-    monitor.beyond(tables, report.found(ignored)).stream()
-        .filter(found -> !report.hasAdvice(found.rule()))
-        .toList()
-        .forEach(report::adviseOfAlert);
-  }
-
-  private boolean checkConnect(Context context, Report report, boolean hasRegistry) {
+  private boolean checkConnect(
+      Context context, Report report, Cluster cluster, StoreChecks store, boolean hasRegistry) {
     return report.server(
         "Kafka Connect",
         context.hasConnect(),
         "--connect",
         () -> {
-          connectors.addAll(context.connect().connectors());
+          connectors.addAll(cluster.all());
           relays.addAll(new RelayChecks(context, report).run(outboxes, connectors, hasRegistry));
+          relays.forEach(relay -> store.checkState(relay.connector()));
         });
   }
 
@@ -171,8 +128,8 @@ public final class DoctorCommand extends Subcommand {
     if (production) {
       checkProduction(context, report, inbox != null, kafka);
     }
-    RuleList.warnOfUnknown(ignored, context.output());
-    return report.print(ignored);
+    rules.warnOfUnknown(context.output());
+    return report.print(rules);
   }
 
   private void checkProduction(Context context, Report report, boolean database, boolean kafka) {

@@ -9,16 +9,13 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
-import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
-import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
- * Checks whether the inbox's consumers have dead letters, and whether its tables are defined
- * correctly. It also compares how long inbox rows are kept with how long the consumed topics retain
- * their records.
+ * Checks whether the inbox's tables are defined correctly. It also compares how long inbox rows are
+ * kept with how long the consumed topics retain their records.
  */
 final class InboxChecks {
 
@@ -36,14 +33,6 @@ final class InboxChecks {
       report.unchecked(
           "The inbox", "this database has none. Run doctor with each consumer's --url too.");
       return;
-    }
-    try {
-      inbox.backlogs().forEach(backlog -> report.add(Failing.of(backlog)));
-    } catch (StoreAdminException e) {
-      if (e.kind() != StoreAdminException.Kind.REFUSED) {
-        throw e;
-      }
-      report.unchecked("Dead letters", e.hint() + ".");
     }
     if (hasKafka && inbox.dataSource().isPresent()) {
       report.ifPermitted("Inbox pruning", () -> retention(context, report));

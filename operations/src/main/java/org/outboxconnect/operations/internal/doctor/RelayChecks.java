@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Hinted;
-import org.outboxconnect.contract.internal.connector.Traces;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
@@ -19,14 +18,13 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Finds the connector of each outbox, and checks the connector's state and settings. It also
- * compares the settings with the outbox's entry in the table {@code outbox_registry}.
+ * Finds the connector of each outbox, and checks the connector's settings. It also compares the
+ * settings with the outbox's entry in the table {@code outbox_registry}.
  */
 final class RelayChecks {
 
   private static final Set<String> NOT_ABOUT_DELIVERY =
       Set.of("secret-in-plain-text", "topic-with-one-replica");
-  private static final String WAITING = "It delivers no events";
 
   private final Context context;
   private final Report report;
@@ -39,7 +37,7 @@ final class RelayChecks {
   List<Relay> run(List<Outbox> outboxes, List<Connector> all, boolean hasDatabase)
       throws Exception {
     Optional<String> chosen = context.connectorName();
-    List<Connector> candidates = chosen.isEmpty() ? all : context.selectedConnectors();
+    List<Connector> candidates = context.selected(all);
     Map<String, Relay> relays = new TreeMap<>();
     for (Connector each : candidates) {
       if (chosen.isPresent()
@@ -60,7 +58,7 @@ final class RelayChecks {
           "no-connector",
           "Kafka Connect",
           "The cluster has no outbox connector",
-          WAITING,
+          "It delivers no events",
           "check --connect, or run `outboxctl install --connect URL`");
     }
     for (Relay relay : relays.values()) {
@@ -93,29 +91,13 @@ final class RelayChecks {
           "Events can arrive twice and out of order",
           "follow docs/operations/switching-relays.md, then delete one connector");
     }
-    List<String> unread = new ArrayList<>(state.needsSlot() ? state.slots() : List.of());
-    unread.removeIf(slot -> found.stream().anyMatch(each -> each.mayRead(slot)));
-    if (context.connectorName().isEmpty()
-        && (!unread.isEmpty()
-            || (state.isPolled()
-                && !state.hasEmbeddedRelay(context.database())
-                && found.stream().noneMatch(one -> one.model().isPolling())))) {
-      report.error(
-          "no-connector",
-          state.table(),
-          "No connector of this cluster "
-              + (state.isPolled() ? "polls it" : "reads slot " + String.join(", ", unread)),
-          "Its events are not delivered, unless another cluster relays them",
-          "check --connect, or run `outboxctl install --connect URL%s`%s"
-              .formatted(state.nameOption(), Outbox.SAME_OPTIONS));
-    }
     return found;
   }
 
   private void check(Relay relay) throws SQLException {
     Connector connector = relay.connector();
     String subject = Relay.subject(connector);
-    state(connector);
+
     if (connector.model().isDebezium() && !relay.outboxes().isEmpty()) {
       report.error(
           "settles-no-rows",
@@ -165,33 +147,6 @@ final class RelayChecks {
             "run `outboxctl install --connect URL --set value.converter=%s`"
                 .formatted(Connector.CONVERTER));
       }
-    }
-  }
-
-  private void state(Connector connector) {
-    String state = connector.state();
-    if (state.equals("FAILED")) {
-      Hinted error =
-          Hinted.parse(Traces.cause(connector.traces()))
-              .orHint(
-                  "read the trace with %s, and correct its cause"
-                      .formatted(context.connect().curl("GET", connector.name(), "/status")));
-      report.error(
-          "connector-failed",
-          Relay.subject(connector),
-          "It has failed: " + error.problem(),
-          WAITING,
-          error.hint()
-              + "; then, if it stays failed, run "
-              + context.connect().curl("POST", connector.name(), "/restart?includeTasks=true"));
-    } else if (!state.equals("RUNNING")) {
-      report.error(
-          "connector-not-running",
-          Relay.subject(connector),
-          "It is " + state,
-          WAITING,
-          "run %s, or set spec.state: running under Strimzi; if it is UNASSIGNED, check the workers, which wait for scheduled.rebalance.max.delay.ms (5 minutes by default) before they assign it again"
-              .formatted(context.connect().curl("PUT", connector.name(), "/resume")));
     }
   }
 

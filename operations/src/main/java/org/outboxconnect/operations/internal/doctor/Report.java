@@ -1,7 +1,6 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -10,7 +9,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -18,7 +16,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
-import org.outboxconnect.operations.internal.server.MonitorView;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
@@ -45,25 +43,7 @@ final class Report {
       String problem,
       String impact,
       String fix,
-      List<String> aliases) {
-
-    private boolean isAmong(Set<String> rules) {
-      return rules.contains(rule) || !Collections.disjoint(rules, aliases);
-    }
-  }
-
-  /**
-   * The name under which stores other than PostgreSQL report parked events. On PostgreSQL, the same
-   * rule has a different name. Both names are kept, because released versions use them.
-   */
-  static final String EVENTS_PARKED = "events-parked";
-
-  private static final Map<String, List<String>> ALIASES =
-      Map.of(
-          FindingKind.EVENTS_PARKED.rule(),
-          List.of(EVENTS_PARKED),
-          EVENTS_PARKED,
-          List.of(FindingKind.EVENTS_PARKED.rule()));
+      List<String> aliases) {}
 
   /**
    * Whether {@code --production} is given. With that option, the command checks not only that the
@@ -77,7 +57,7 @@ final class Report {
   private final Set<String> unchecked = new LinkedHashSet<>();
   private final Set<String> failed = new LinkedHashSet<>();
   private final Map<String, String> ruleOfAdvice = new LinkedHashMap<>();
-  private final Set<String> alerts = new LinkedHashSet<>();
+
   private ExitCode failure = ExitCode.OK;
   private boolean hasTrends;
 
@@ -105,7 +85,7 @@ final class Report {
             problem,
             impact,
             output.advice(fix),
-            ALIASES.getOrDefault(rule, List.of())));
+            RuleList.aliases(rule)));
   }
 
   void add(org.outboxconnect.storeadmin.Finding found) {
@@ -133,42 +113,6 @@ final class Report {
    */
   void advise(String rule, String text) {
     ruleOfAdvice.put(text, rule);
-  }
-
-  /**
-   * Adds advice about a condition for which the monitor raises an alert. If the report has no
-   * findings, its closing summary names the rule that detected this condition, instead of saying
-   * "No findings".
-   */
-  void adviseOfAlert(org.outboxconnect.storeadmin.Finding found) {
-    advise(found.rule(), found.subject() + ": " + found.message());
-    alerts.add(found.rule());
-  }
-
-  boolean hasAdvice(String rule) {
-    return ruleOfAdvice.containsValue(rule);
-  }
-
-  /**
-   * Returns the findings collected so far, except those whose rule is in {@code ignored}. A finding
-   * with the rule {@link #EVENTS_PARKED} is returned under the name that this rule has on
-   * PostgreSQL.
-   */
-  List<org.outboxconnect.storeadmin.Finding> found(Set<String> ignored) {
-    return findings.stream()
-        .filter(each -> !each.isAmong(ignored))
-        .map(
-            each ->
-                new org.outboxconnect.storeadmin.Finding(
-                    each.severity().equals("error"),
-                    each.rule().equals(EVENTS_PARKED)
-                        ? FindingKind.EVENTS_PARKED.rule()
-                        : each.rule(),
-                    each.subject(),
-                    each.problem(),
-                    each.impact(),
-                    each.fix()))
-        .toList();
   }
 
   boolean has(String rule) {
@@ -249,19 +193,13 @@ final class Report {
     }
   }
 
-  ExitCode print(Set<String> ignored) {
+  ExitCode print(RuleList rules) {
     List<Diagnosis> shown =
         findings.stream()
-            .filter(found -> !found.isAmong(ignored))
+            .filter(found -> !rules.ignores(found.rule()))
             .sorted(Comparator.comparing(Diagnosis::severity))
             .toList();
-    ruleOfAdvice
-        .values()
-        .removeIf(
-            rule ->
-                ignored.contains(rule)
-                    || !Collections.disjoint(ignored, ALIASES.getOrDefault(rule, List.of())));
-    alerts.retainAll(ruleOfAdvice.values());
+    ruleOfAdvice.values().removeIf(rules::ignores);
     ruleOfAdvice.keySet().forEach(output::warning);
     output.field("findings", shown);
     output.field("unchecked", Stream.concat(failed.stream(), unchecked.stream()).toList());
@@ -278,7 +216,7 @@ final class Report {
       }
       unchecked.forEach(line -> output.message("Not checked. " + line));
       if (hasTrends) {
-        output.message("Not checked. " + MonitorView.TRENDS);
+        output.message("Not checked. " + Snapshot.TRENDS);
       }
     }
     conclude(shown.size());
@@ -292,10 +230,6 @@ final class Report {
   private void conclude(int count) {
     if (count > 0) {
       output.message("Findings: " + count + ".");
-    } else if (!alerts.isEmpty()) {
-      output.message(
-          "The monitor's rules find %s; see the warnings. They do not change the exit code."
-              .formatted(String.join(", ", alerts)));
     } else if (failed.isEmpty() && !context.hasDatabase()) {
       output.message("No findings, but the database was not checked: add --url.");
     } else if (failed.isEmpty()) {

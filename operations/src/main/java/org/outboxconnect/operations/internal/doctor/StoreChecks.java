@@ -1,9 +1,16 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import java.util.List;
-import java.util.function.Consumer;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.operations.internal.server.Failing;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
+import org.outboxconnect.diagnosis.internal.rules.ConnectorRules;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.Cluster;
+import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
@@ -12,32 +19,72 @@ import org.outboxconnect.storeadmin.internal.StoreAdmin;
 final class StoreChecks {
   private static final String OUTDATED = "schema-outdated";
 
-  private StoreChecks() {}
+  private final Context context;
+  private final Report report;
+  private final Cluster cluster;
+  private @Nullable Snapshot snapshot;
 
-  /**
-   * Runs the checks, and passes each finding to {@code findings} before the next check starts. If a
-   * check throws, the caller therefore still has the earlier findings, which often show why that
-   * check has failed.
-   */
-  static void run(StoreAdmin store, Consumer<Finding> findings) {
-    store.check().forEach(findings);
-    store.inspect().forEach(findings);
-    List<String> outboxes = store.outboxes();
-    if (outboxes.isEmpty() && !store.inbox().isInstalled()) {
-      findings.accept(
-          new Finding(
-              true,
-              "not-installed",
-              "database",
-              "The database has neither an outbox nor an inbox",
-              "Services cannot write or consume events",
-              "check --url, or run `outboxctl install`. If you use the one-table setup, do not install, but add --connect; see docs/guides/one-table.md"));
-    }
-    outboxes.forEach(name -> Failing.of(name, store.outbox(name).status(), null).forEach(findings));
+  StoreChecks(Context context, Report report, Cluster cluster) {
+    this.context = context;
+    this.report = report;
+    this.cluster = cluster;
   }
 
   /**
-   * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
+   * Checks the store's settings, and then applies the monitor's rules. If those throw, the earlier
+   * findings often show why. Each finding of the rules passes through {@code adapter}.
+   */
+  void run(Adapter adapter) throws SQLException {
+    StoreAdmin store = context.store();
+    store.check().forEach(report::add);
+    store.inspect().forEach(report::add);
+    boolean isEmpty = store.outboxes().isEmpty() && !store.inbox().isInstalled();
+    if (!isEmpty || store instanceof PostgresAdmin) {
+      snapshot = new Snapshot(context, cluster, Thresholds.DEFAULTS);
+    }
+    if (snapshot == null
+        || (isEmpty && snapshot.sample().discovery().standaloneTables().isEmpty())) {
+      report.error(
+          "not-installed",
+          "database",
+          "The database has neither an outbox nor an inbox",
+          "Services cannot write or consume events",
+          "check --url, or run `outboxctl install`");
+      return;
+    }
+    for (Finding found : snapshot.findings(outbox -> true)) {
+      report.add(adapter.adapt(found));
+    }
+    snapshot
+        .advice()
+        .forEach(found -> report.advise(found.rule(), found.subject() + ": " + found.message()));
+    if (snapshot.sample().outboxes().stream().anyMatch(outbox -> !outbox.slots().isEmpty())) {
+      report.omitTrends();
+    }
+  }
+
+  /** Adapts a finding to one kind of store. */
+  interface Adapter {
+    Finding adapt(Finding found) throws SQLException;
+  }
+
+  static Finding withStoreName(Finding found) {
+    String rule =
+        found.rule().equals(Condition.EVENTS_PARKED.rule()) ? RuleList.EVENTS_PARKED : found.rule();
+    return new Finding(
+        found.isError(), rule, found.subject(), found.problem(), found.impact(), found.fix());
+  }
+
+  /** Applies the rule about a connector's state, unless it was applied with its outbox. */
+  void checkState(Connector connector) {
+    if (snapshot == null || !snapshot.covers(connector)) {
+      ConnectorRules.state(Reading.known(cluster.sample(connector)))
+          .ifPresent(found -> report.add(Snapshot.render(Relay.subject(connector), found)));
+    }
+  }
+
+  /**
+   * Recommends an upgrade for each outdated outbox. This is only advice, and does not affect the
    * exit code. The monitor's rules report a schema that is too old for the CDC connector.
    */
   static void versions(StoreAdmin store, Report report) {
@@ -55,9 +102,6 @@ final class StoreChecks {
           .filter(name -> store.outbox(name).installation().isPresent())
           .forEach(
               name -> adviseUpgrade(report, name, " --outbox " + TerminalText.shellWord(name)));
-    }
-    if (store.inbox().isInstalled() && store.inbox().installation().isPresent()) {
-      adviseUpgrade(report, "the inbox", " --inbox-only");
     }
   }
 

@@ -196,7 +196,7 @@ public final class InstallCommand extends Subcommand {
           "add --connect, or stop that reader");
     }
     if (target.relay() == Relay.CDC) {
-      ServerRisks.of(context.database(), target.planned().slots())
+      ServerRisks.beforeInstall(context.database())
           .forEach(risk -> context.output().warning(risk.message()));
     }
     Roles roles = setup.planTables(adoption, sharesRoles);

@@ -3,12 +3,16 @@ package org.outboxconnect.operations.internal.recover;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.diagnosis.internal.rules.ServerRules;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.operations.internal.server.StandbySlots;
+import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Determines what is wrong with one outbox, as far as its connector cannot repair that by itself.
@@ -76,10 +80,16 @@ final class Diagnosis {
   }
 
   List<String> standbys() throws SQLException {
-    return new StandbySlots(database, outbox)
-        .explain(List.of()).stream()
-            .map(found -> found.subject() + ": " + found.message())
-            .toList();
+    List<Finding> found =
+        new ArrayList<>(
+            new StandbySlots(
+                    database, outbox.table(), outbox.needsSlot() ? outbox.slots() : List.of())
+                .holding(false));
+    SynchronousStandbys.lacking(database.connection())
+        .ifPresent(
+            standbys ->
+                found.add(Snapshot.render(outbox.table(), ServerRules.blockedCommits(standbys))));
+    return found.stream().map(each -> each.subject() + ": " + each.message()).toList();
   }
 
   private void checkPublication() throws SQLException {

@@ -77,6 +77,11 @@ public final class ConnectClient {
     return new ConnectClient(url).base;
   }
 
+  /** The worker's URL, without its credentials. */
+  String url() {
+    return base;
+  }
+
   /** Formats a request as a curl command in backticks, for use in a hint. */
   public String curl(String method, String connector, String action) {
     return "`curl -X %s %s`"

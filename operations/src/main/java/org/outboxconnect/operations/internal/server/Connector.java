@@ -80,14 +80,20 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
    * OneTableOutboxSource} never does, even if it names the outbox's slot.
    */
   boolean mayRelay(Outbox outbox, DatabaseUrl url) {
-    String table = model.setting("table", "outbox");
+
     boolean reads =
         model.isPolling()
-            ? mayEqual(table, outbox.table()) || outbox.table().endsWith("." + table)
+            ? mayPoll(outbox.table())
             : model.readsSlot()
                 && !model.isOneTable()
                 && outbox.slots().stream().anyMatch(this::mayRead);
     return reads && mayEqual(model.database(), url.database());
+  }
+
+  /** Whether the connector polls, and its setting {@code table} may mean this qualified table. */
+  boolean mayPoll(String qualified) {
+    String table = model.setting("table", "outbox");
+    return model.isPolling() && (mayEqual(table, qualified) || qualified.endsWith("." + table));
   }
 
   /**

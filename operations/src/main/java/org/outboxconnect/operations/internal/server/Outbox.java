@@ -8,10 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.schema.internal.RelayInstance;
 
 /**
  * The names and the state of an outbox. An instance describes either an existing outbox that {@link
@@ -37,13 +35,6 @@ public record Outbox(
     int shards,
     int publishedShards,
     boolean hadSlot) {
-
-  /**
-   * The end of an error's hint that tells the user to recreate a deleted connector. It reminds the
-   * user to repeat the options of the deleted connector.
-   */
-  public static final String SAME_OPTIONS =
-      "; if it had a connector before, add that one's options, such as --topic-pattern, --preset and --set";
 
   /**
    * Tells whether an outbox accepts binary payloads. The query repeats the logic of the SQL
@@ -231,16 +222,6 @@ public record Outbox(
     return rows.stream().flatMap(Optional::stream).findFirst().orElse(null);
   }
 
-  /**
-   * Whether an embedded relay, in an application or in {@code outboxctl relay}, is polling this
-   * outbox.
-   */
-  public boolean hasEmbeddedRelay(PostgresDatabase database) throws SQLException {
-    String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
-    return database.query(query, row -> RelayInstance.read(row, "instances"), table).get(0).stream()
-        .anyMatch(RelayInstance::isEmbedded);
-  }
-
   /** Whether a slot of the outbox is missing or invalidated. */
   public boolean lacksSlot(PostgresDatabase database) throws SQLException {
     return slots(database, "wal_status <> 'lost'").size() < shards;
@@ -284,15 +265,5 @@ public record Outbox(
       throws SQLException {
     return "%s may have lost events: %s. Compare your service's data with the topics, then run `%s`."
         .formatted(table, reason, clearGap(database, table));
-  }
-
-  /**
-   * Returns the option {@code --name} with which {@code outboxctl install} recreates this outbox's
-   * connector. The option's value is the slot's name, because that command gives the connector and
-   * the slot the same name. The result is empty if the outbox is polled, or if its slot has the
-   * default name.
-   */
-  public String nameOption() {
-    return isPolled() || slot().equals("outbox") ? "" : " --name " + TerminalText.shellWord(slot());
   }
 }

@@ -2,9 +2,7 @@ package org.outboxconnect.operations.internal.server;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.internal.url.DatabaseUrl;
@@ -105,30 +103,6 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     return new Readers(
         confirmed.stream().filter(condition).toList(),
         unconfirmed.stream().filter(condition).toList());
-  }
-
-  /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. The result is
-   * false if there are no such connectors. Otherwise, it is true if no two of them have the same
-   * slot, and the state of each connector matches the activity in the database.
-   *
-   * <p>A running connector matches if the database shows that a relay is reading this outbox. A
-   * paused connector always matches. A connector in any other state matches if the database shows
-   * no such relay.
-   */
-  public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
-    Set<String> slots = new HashSet<>();
-    for (Connector each : unconfirmed) {
-      boolean isRead =
-          each.model().isPolling()
-              ? hasPoller(database)
-              : outbox.slots(database, "active").stream().anyMatch(each::mayRead);
-      if (!slots.add(each.model().slot())
-          || (isRead != each.state().equals("RUNNING") && !each.state().equals("PAUSED"))) {
-        return false;
-      }
-    }
-    return !unconfirmed.isEmpty();
   }
 
   /**

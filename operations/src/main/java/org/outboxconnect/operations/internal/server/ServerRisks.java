@@ -6,25 +6,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.outboxconnect.diagnosis.internal.rules.ServerRules;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
-/**
- * Finds the properties of a PostgreSQL server that make CDC unsafe. A property that is already
- * doing harm is reported as an error, and any other as a warning.
- */
+/** Finds the properties of a PostgreSQL server that make CDC unsafe. */
 public final class ServerRisks {
-
-  /**
-   * Finds the slots that are read by a connector that PostgreSQL treats as a synchronous standby.
-   * Commits can then wait for that connector. The query finds nothing unless the current role has
-   * pg_read_all_stats, because PostgreSQL hides {@code sync_state} from other roles.
-   */
-  private static final String SYNCHRONOUS =
-      """
-      SELECT slot_name FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid
-      WHERE slot_name = ANY (?::name[]) AND sync_state IN ('sync', 'quorum') ORDER BY 1
-      """;
 
   /**
    * Maps each major version of PostgreSQL to its oldest minor version that gets no warning. Older
@@ -35,13 +22,9 @@ public final class ServerRisks {
 
   private ServerRisks() {}
 
-  /**
-   * Returns a finding for each risk that the database's server poses to the connectors that read
-   * the given slots.
-   */
-  public static List<Finding> of(PostgresDatabase database, List<String> slots)
-      throws SQLException {
-    List<Finding> risks = new ArrayList<>(ofStandbys(database, slots));
+  /** Returns a finding for each risk that the database's server poses to a CDC connector. */
+  public static List<Finding> of(PostgresDatabase database) throws SQLException {
+    List<Finding> risks = new ArrayList<>();
     int version = (int) database.number("SHOW server_version_num");
     int major = version / 10_000;
     int minor = version % 10_000;
@@ -73,21 +56,14 @@ public final class ServerRisks {
     return risks;
   }
 
-  private static List<Finding> ofStandbys(PostgresDatabase database, List<String> slots)
-      throws SQLException {
-    SynchronousStandbys standbys =
-        new SynchronousStandbys(requireNonNull(database.text("SHOW synchronous_standby_names")));
-    List<String> chosen =
-        database.query(SYNCHRONOUS, row -> row.getString(1), (Object) slots.toArray(String[]::new));
-    return chosen.isEmpty() && !standbys.matchesConnector()
-        ? List.of()
-        : List.of(
-            new Finding(
-                !chosen.isEmpty(),
-                "synchronous-standby",
-                database.url().database(),
-                standbys.problem(chosen),
-                SynchronousStandbys.IMPACT,
-                SynchronousStandbys.FIX));
+  /**
+   * Returns the risks for a connector that is about to be installed, and that no poll shows yet.
+   */
+  public static List<Finding> beforeInstall(PostgresDatabase database) throws SQLException {
+    List<Finding> risks = new ArrayList<>(of(database));
+    String setting = requireNonNull(database.text("SHOW synchronous_standby_names"));
+    ServerRules.synchronousStandby(new SynchronousStandbys(setting), List.of())
+        .ifPresent(found -> risks.add(Snapshot.render(database.url().database(), found)));
+    return risks;
   }
 }

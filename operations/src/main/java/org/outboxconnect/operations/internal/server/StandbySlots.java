@@ -9,15 +9,13 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.internal.standby.StandbyCopy;
-import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Inspects the standby servers that can delay an outbox. PostgreSQL can make a logical slot wait
- * until certain standbys have received the WAL, and can make commits wait for synchronous standbys.
- * The queries need no privilege, but return more information to a member of {@code pg_monitor}.
+ * until certain standbys have received the WAL. The queries need no privilege, but return more
+ * information to a member of {@code pg_monitor}.
  *
  * <p>This class also checks the standbys' copies of a <i>failover slot</i>. A failover slot is a
  * logical slot that standbys copy, so that it survives a failover. A standby may lack the copy, or
@@ -29,8 +27,6 @@ import org.outboxconnect.storeadmin.Finding;
  * value to judge whether the standby has a healthy copy.
  */
 public final class StandbySlots {
-
-  private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
    * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code
@@ -87,22 +83,22 @@ public final class StandbySlots {
   private record Watched(Entry first, Entry last) {}
 
   private final PostgresDatabase database;
-  private final Outbox outbox;
+  private final String table;
+  private final List<String> slots;
 
   /** Prepares to inspect the standbys of an outbox, without querying the database yet. */
-  public StandbySlots(PostgresDatabase database, Outbox outbox) {
+  public StandbySlots(PostgresDatabase database, String table, List<String> slots) {
     this.database = database;
-    this.outbox = outbox;
+    this.table = table;
+    this.slots = slots;
   }
 
   /**
-   * Returns the given findings of an outbox, and adds a finding for each standby that holds back
-   * the outbox's slot or its commits. If there is such a standby, a given finding about delayed
-   * events gets the advice to repair or remove the standby first.
+   * Returns a finding for each standby that holds back the outbox's slot. One that only receives
+   * slowly counts if the outbox's events are late.
    */
-  public List<Finding> explain(List<Finding> others) throws SQLException {
-    boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(DELAYED));
-    List<Finding> findings = new ArrayList<>(blockedCommits());
+  public List<Finding> holding(boolean isDelayed) throws SQLException {
+    List<Finding> findings = new ArrayList<>();
     for (Watched each : watch(CONFIRMATION, StandbySlots::isBehind)) {
       if (each.last.fault != null) {
         findings.add(holding(each.last, each.last.fault));
@@ -112,34 +108,7 @@ public final class StandbySlots {
         findings.add(holding(each.last, "has a standby that receives WAL too slowly"));
       }
     }
-    boolean isHeld = !findings.isEmpty();
-    String fix = "first repair or remove the standby that it waits for";
-    for (Finding found : others) {
-      findings.add(
-          !isHeld || !found.rule().equals(DELAYED)
-              ? found
-              : new Finding(true, DELAYED, found.subject(), found.problem(), found.impact(), fix));
-    }
     return findings;
-  }
-
-  /**
-   * Returns a finding if commits wait because too few synchronous standbys are streaming. For
-   * example, a standby can inherit {@code synchronous_standby_names} from its primary, with its own
-   * name in the list. After its promotion, that server then waits for itself.
-   */
-  private List<Finding> blockedCommits() throws SQLException {
-    return SynchronousStandbys.lacking(database.connection()).stream()
-        .map(
-            standbys ->
-                new Finding(
-                    true,
-                    FindingKind.STANDBY_BLOCKS_COMMITS.rule(),
-                    outbox.table(),
-                    standbys.lack(),
-                    SynchronousStandbys.BLOCKED_IMPACT,
-                    SynchronousStandbys.BLOCKED_FIX))
-        .toList();
   }
 
   private static boolean isBehind(Watched entry) {
@@ -150,7 +119,7 @@ public final class StandbySlots {
     return new Finding(
         true,
         "standby-blocks-slot",
-        outbox.table(),
+        table,
         "Its slot waits for [%s] in %s, which %s".formatted(entry.name, entry.setting, fault),
         "Events are not delivered, and WAL accumulates",
         "let the standby stream through a valid physical slot of that name. If it is gone, remove %s from %s and run `SELECT pg_reload_conf()` (docs/operations/failover.md#when-a-standby-holds-the-slot-back)"
@@ -211,10 +180,7 @@ public final class StandbySlots {
   }
 
   private List<Entry> read() throws SQLException {
-    return outbox.needsSlot()
-        ? database.query(
-            ENTRIES, StandbySlots::entry, (Object) outbox.slots().toArray(String[]::new))
-        : List.of();
+    return database.query(ENTRIES, StandbySlots::entry, (Object) slots.toArray(String[]::new));
   }
 
   private static Entry entry(ResultSet row) throws SQLException {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.stack.postgres.PgBouncer;
@@ -36,7 +36,7 @@ class AgreementIT {
         "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'");
 
     assertThat(ctl().run("status").exits(before).text())
-        .contains("TimeoutException", FindingKind.PUBLISH_ERRORS.runbook())
+        .contains("TimeoutException", Condition.PUBLISH_ERRORS.runbook())
         .doesNotContain("Nothing needs attention");
   }
 
@@ -81,7 +81,7 @@ class AgreementIT {
       confirmEverything();
 
       assertThat(ctl().run("doctor").err())
-          .contains("nightly-import", FindingKind.TRANSACTION_PINNED.runbook());
+          .contains("nightly-import", Condition.TRANSACTION_PINNED.runbook());
       assertThat(ctl().run("status").err()).contains("nightly-import");
       assertThat(ctl().run("doctor", "--ignore", "transaction-pinned").text())
           .doesNotContain("nightly-import", "no rule has that name");
@@ -138,7 +138,7 @@ class AgreementIT {
         () -> db.rest().offsets(db.name()).toString().contains("outbox_gap_until"));
     for (String command : List.of("status", "doctor")) {
       assertThat(db.ctl().run(command).exits(1).out())
-          .contains("committed between", "acknowledge.sql", FindingKind.POSSIBLE_GAP.runbook());
+          .contains("committed between", "acknowledge.sql", Condition.POSSIBLE_GAP.runbook());
     }
     db.run(
         "SET outbox.gap_until = 'now'",
@@ -231,7 +231,7 @@ class AgreementIT {
     db.run("ALTER PUBLICATION outbox DROP TABLE outbox");
     for (String command : List.of("status", "doctor")) {
       assertThat(db.ctl().run(command).exits(1).out())
-          .contains(FindingKind.PUBLICATION_WRONG.runbook());
+          .contains(Condition.PUBLICATION_WRONG.runbook());
     }
   }
 

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.monitor.internal.alert.AlertMessage.Reason;
 
@@ -52,17 +52,17 @@ final class Alert {
    * because each of them either never clears by itself or is reported only after its condition has
    * lasted for some time.
    */
-  private static final Set<FindingKind> IMMEDIATE =
+  private static final Set<Condition> IMMEDIATE =
       Set.of(
-          FindingKind.SLOT_LOST,
-          FindingKind.SLOT_MISSING,
-          FindingKind.GAP,
-          FindingKind.OFFSET_BEYOND_WAL,
-          FindingKind.POSSIBLE_GAP,
-          FindingKind.TASK_FAILED,
-          FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
-          FindingKind.FALLBACK_ROWS,
-          FindingKind.SERVER_UNREACHABLE);
+          Condition.SLOT_LOST,
+          Condition.SLOT_MISSING,
+          Condition.GAP,
+          Condition.OFFSET_BEYOND_WAL,
+          Condition.POSSIBLE_GAP,
+          Condition.TASK_FAILED,
+          Condition.OLDEST_UNPUBLISHED_TOO_OLD,
+          Condition.FALLBACK_ROWS,
+          Condition.SERVER_UNREACHABLE);
 
   static final Comparator<Finding> BY_URGENCY =
       Comparator.comparing(Finding::severity)
@@ -70,7 +70,7 @@ final class Alert {
 
   private final Instant since;
   private final Duration repeatInterval;
-  private final Set<FindingKind> sentKinds = new HashSet<>();
+  private final Set<Condition> sentKinds = new HashSet<>();
   private Finding finding;
   private int polls;
   private int pollsOfKind;
@@ -135,7 +135,7 @@ final class Alert {
   }
 
   private boolean hasLastedLongEnough(Instant at) {
-    if (finding.kind() == FindingKind.NO_RELAY) {
+    if (finding.kind() == Condition.NO_RELAY) {
       return Duration.between(since, at).compareTo(RELAY_RESTART) >= 0;
     }
     return IMMEDIATE.contains(finding.kind()) || polls >= POLLS_TO_FIRE;

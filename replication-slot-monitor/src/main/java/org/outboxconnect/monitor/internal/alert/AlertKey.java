@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.internal.alert;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Subject;
 
@@ -15,20 +15,20 @@ import org.outboxconnect.diagnosis.internal.status.Subject;
  * @param subject what the alert is about
  * @param kind the kind of finding; null for the shared alert about a slot that does not deliver
  */
-record AlertKey(Subject subject, @Nullable FindingKind kind) {
+record AlertKey(Subject subject, @Nullable Condition kind) {
 
-  private static final Set<FindingKind> DELIVERY =
+  private static final Set<Condition> DELIVERY =
       Set.of(
-          FindingKind.SLOT_LOST,
-          FindingKind.SLOT_MISSING,
-          FindingKind.TASK_FAILED,
-          FindingKind.NO_CONSUMER,
-          FindingKind.FROZEN_CONSUMER,
-          FindingKind.COMMIT_BLOCKED,
-          FindingKind.LAGGING,
-          FindingKind.GIANT_TRANSACTION,
-          FindingKind.TRANSACTION_PINNED,
-          FindingKind.IDLE_PINNED);
+          Condition.SLOT_LOST,
+          Condition.SLOT_MISSING,
+          Condition.TASK_FAILED,
+          Condition.NO_CONSUMER,
+          Condition.FROZEN_CONSUMER,
+          Condition.COMMIT_BLOCKED,
+          Condition.LAGGING,
+          Condition.GIANT_TRANSACTION,
+          Condition.TRANSACTION_PINNED,
+          Condition.IDLE_PINNED);
 
   static AlertKey of(Finding finding) {
     return new AlertKey(

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.forecast.Forecast;
+import org.outboxconnect.diagnosis.internal.rules.Action;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
@@ -35,26 +36,26 @@ import org.outboxconnect.diagnosis.internal.status.Subject;
 final class HeadroomAlerts {
 
   private enum Rule {
-    UNRESERVED(FindingKind.SLOT_UNRESERVED, Severity.CRITICAL, 0),
-    EXHAUSTION_CRITICAL(FindingKind.SLOT_EXHAUSTION, Severity.CRITICAL, 5),
-    EXHAUSTION_WARNING(FindingKind.SLOT_EXHAUSTION, Severity.WARNING, 15),
-    TOO_SMALL(FindingKind.SLOT_TOO_SMALL, Severity.WARNING, 30);
+    UNRESERVED(Condition.SLOT_UNRESERVED, Severity.CRITICAL, 0),
+    EXHAUSTION_CRITICAL(Condition.SLOT_EXHAUSTION, Severity.CRITICAL, 5),
+    EXHAUSTION_WARNING(Condition.SLOT_EXHAUSTION, Severity.WARNING, 15),
+    TOO_SMALL(Condition.SLOT_TOO_SMALL, Severity.WARNING, 30);
 
-    final FindingKind kind;
+    final Condition kind;
     final Severity severity;
     final Duration delay;
 
-    Rule(FindingKind kind, Severity severity, int minutes) {
+    Rule(Condition kind, Severity severity, int minutes) {
       this.kind = kind;
       this.severity = severity;
       this.delay = Duration.ofMinutes(minutes);
     }
   }
 
-  private record Condition(String slot, Rule rule) {}
+  private record Key(String slot, Rule rule) {}
 
   private final Thresholds limits;
-  private final Map<String, Map<Condition, Instant>> startsByServer = new HashMap<>();
+  private final Map<String, Map<Key, Instant>> startsByServer = new HashMap<>();
 
   HeadroomAlerts(Thresholds limits) {
     this.limits = limits;
@@ -65,15 +66,15 @@ final class HeadroomAlerts {
     if (!poll.polled()) {
       return poll;
     }
-    Map<Condition, Instant> previous = startsByServer.getOrDefault(poll.server(), Map.of());
-    Map<Condition, Instant> starts = new HashMap<>();
+    Map<Key, Instant> previous = startsByServer.getOrDefault(poll.server(), Map.of());
+    Map<Key, Instant> starts = new HashMap<>();
     List<Finding> findings = new ArrayList<>(poll.findings());
     for (SlotStatus slot : slots) {
       for (Rule rule : Rule.values()) {
         if (slot.server().equals(poll.server()) && holds(rule, slot)) {
-          Condition condition = new Condition(slot.assessment().slot(), rule);
-          Instant start = previous.getOrDefault(condition, poll.at());
-          starts.put(condition, start);
+          Key key = new Key(slot.assessment().slot(), rule);
+          Instant start = previous.getOrDefault(key, poll.at());
+          starts.put(key, start);
           if (!poll.at().isBefore(start.plus(rule.delay))) {
             findings.add(finding(rule, slot));
           }
@@ -119,17 +120,18 @@ final class HeadroomAlerts {
         null);
   }
 
-  private static List<String> actions(SlotStatus slot) {
-    Stream<String> spill =
+  private static List<Action> actions(SlotStatus slot) {
+    Stream<Action> spill =
         slot.look().sample().outboxesOf(slot.assessment().slot()).stream()
             .flatMap(outbox -> Stream.ofNullable(outbox.status()))
             .filter(status -> status.isCdc() && status.keepsRows())
             .limit(1)
             .map(slot.look().commands()::spill);
     return Stream.concat(
-            Stream.of(
+            Action.texts(
                 "Raise max_slot_wal_keep_size to what the disk can hold, or add disk space",
-                "If the slot's reader is stopped or behind, start or repair it"),
+                "If the slot's reader is stopped or behind, start or repair it")
+                .stream(),
             spill)
         .toList();
   }

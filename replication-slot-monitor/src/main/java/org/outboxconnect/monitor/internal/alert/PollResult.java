@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.internal.alert;
 
 import java.time.Instant;
 import java.util.List;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 
@@ -27,13 +27,13 @@ record PollResult(Instant at, String server, boolean polled, List<Finding> findi
    */
   boolean covers(AlertKey key) {
     return key.subject().server().equals(server)
-        && (polled || key.kind() == FindingKind.SERVER_UNREACHABLE)
+        && (polled || key.kind() == Condition.SERVER_UNREACHABLE)
         && findings.stream().noneMatch(finding -> hides(finding, key));
   }
 
   private static boolean hides(Finding finding, AlertKey key) {
     boolean unreadable =
-        finding.kind() == FindingKind.CONNECT_UNREACHABLE
+        finding.kind() == Condition.CONNECT_UNREACHABLE
             || (finding.kind().isUnknown() && finding.severity() != Severity.INFO);
     return unreadable && finding.subject().equals(key.subject());
   }

@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.internal.alert;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 
@@ -38,7 +38,7 @@ final class PollTracker {
         server.isUp(),
         status.findings().stream()
             .filter(finding -> finding.subject().server().equals(server.server()))
-            .filter(finding -> server.isUp() || finding.kind() == FindingKind.SERVER_UNREACHABLE)
+            .filter(finding -> server.isUp() || finding.kind() == Condition.SERVER_UNREACHABLE)
             .toList());
   }
 }

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -63,7 +63,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     status.findings().stream()
         .filter(
             finding ->
-                finding.kind() != FindingKind.SERVER_UNREACHABLE
+                finding.kind() != Condition.SERVER_UNREACHABLE
                     && (slot == null || concerns(finding, slot, status)))
         .map(finding -> new Line(CheckState.of(finding), label(finding) + ": " + finding.cause()))
         .filter(line -> line.state() != CheckState.OK)
@@ -135,9 +135,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
                         outbox ->
                             "%s/%s: %s"
                                 .formatted(
-                                    outbox.server(),
-                                    outbox.name(),
-                                    outbox.outbox().lateness().cause())))
+                                    outbox.server(), outbox.name(), outbox.outbox().cause())))
             .collect(Collectors.joining(", "));
     return all.isEmpty() ? "no slots, and no outbox in this database" : all;
   }

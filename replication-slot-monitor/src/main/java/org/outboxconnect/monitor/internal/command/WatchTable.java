@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.diagnosis.internal.forecast.Forecast;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
@@ -72,11 +72,11 @@ final class WatchTable {
                         .formatted(
                             outbox.server(),
                             TerminalText.printable(outbox.name()),
-                            outbox.outbox().lateness().cause())));
+                            outbox.outbox().cause())));
     Incident.of(status).stream()
         .filter(
             incident ->
-                incident.cause().kind() != FindingKind.SERVER_UNREACHABLE
+                incident.cause().kind() != Condition.SERVER_UNREACHABLE
                     && CheckState.of(incident.cause()) != CheckState.OK)
         .forEach(incident -> text.append(advice(incident)));
     return text.toString().stripTrailing();

@@ -21,7 +21,6 @@ import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.StatusBoard;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.internal.canary.SlotCanary;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
 import org.outboxconnect.monitor.internal.config.ServerConfig;
@@ -91,7 +90,7 @@ public final class Monitor implements AutoCloseable {
             .map(wanted -> SlotCanary.of(server.name(), wanted, poller::emit, clock));
     Assessor assessor =
         new Assessor(
-            new Expectations(server.slots().expected()),
+            server.slots().expected(),
             server.limits(),
             config.thresholds(),
             new Commands(server.access().location(), null));

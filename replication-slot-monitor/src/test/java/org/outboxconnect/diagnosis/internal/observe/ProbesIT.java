@@ -29,7 +29,6 @@ import org.outboxconnect.diagnosis.internal.status.Look;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.status.SlotStatus;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
@@ -190,8 +189,7 @@ class ProbesIT {
     ServerHistory history = new ServerHistory();
     history.add(sample);
     List<SlotAssessment> slots =
-        new Assessor(
-                new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN)
+        new Assessor(Set.of(), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN)
             .assess(sample, history);
     Look look = new Look(sample, slots, Map.of(), List.of(), 0, Duration.ZERO, Commands.UNKNOWN);
     return new ServerStatus(name, look, null, sample.takenAt(), 1, 0, List.of());

@@ -18,7 +18,6 @@ import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.ChangedThresholds;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -112,8 +111,7 @@ class StandbyProbesIT {
   private static Judgement judgement(ServerSample sample, String slot, Thresholds thresholds) {
     ServerHistory history = new ServerHistory();
     history.add(sample);
-    return new Assessor(
-            new Expectations(Set.of(slot)), Limits.UNKNOWN, thresholds, Commands.UNKNOWN)
+    return new Assessor(Set.of(slot), Limits.UNKNOWN, thresholds, Commands.UNKNOWN)
         .assess(sample, history).stream()
             .filter(found -> found.slot().equals(slot))
             .map(SlotAssessment::judgement)

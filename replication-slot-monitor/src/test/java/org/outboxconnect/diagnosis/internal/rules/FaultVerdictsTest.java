@@ -20,7 +20,6 @@ import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 
@@ -181,7 +180,7 @@ class FaultVerdictsTest {
     SlotSample slot = lost.next(Look::lose).sample();
     Assessor assessor =
         new Assessor(
-            new Expectations(Set.of()),
+            Set.of(),
             Limits.UNKNOWN,
             Thresholds.DEFAULTS,
             new Commands("postgres://db:5432/monitored", null));

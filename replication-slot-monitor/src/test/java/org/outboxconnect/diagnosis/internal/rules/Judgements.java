@@ -19,11 +19,11 @@ public final class Judgements {
     return new Judgement(verdict, severity, evidence, cause, actions, kindOf(verdict), cause);
   }
 
-  private static @Nullable FindingKind kindOf(Verdict verdict) {
+  private static @Nullable Condition kindOf(Verdict verdict) {
     if (verdict == Verdict.UNKNOWN) {
-      return FindingKind.STATUS_UNKNOWN;
+      return Condition.STATUS_UNKNOWN;
     }
-    return Arrays.stream(FindingKind.values())
+    return Arrays.stream(Condition.values())
         .filter(kind -> kind.verdict() == verdict)
         .findFirst()
         .orElse(null);

@@ -83,7 +83,7 @@ class KeptEventsVerdictsTest {
     "false, ,                 SCHEMA_OUTDATED, WARNING"
   })
   void should_report_the_problems_of_the_outbox(
-      boolean keepsRows, String code, FindingKind kind, Severity severity) {
+      boolean keepsRows, String code, Condition kind, Severity severity) {
     scene.look.relay = status(keepsRows, code, Duration.ZERO);
 
     assertThat(diagnose(scene.next(Look::consume)))

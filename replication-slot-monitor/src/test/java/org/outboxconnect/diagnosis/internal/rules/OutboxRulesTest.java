@@ -42,8 +42,7 @@ class OutboxRulesTest {
             WaitingRows.NONE,
             status(relay, delay, heartbeat, null));
 
-    assertThat(OutboxStatuses.of(outbox, Duration.ofSeconds(delay)).lateness().severity())
-        .isEqualTo(severity);
+    assertThat(OutboxStatuses.of(outbox, Duration.ofSeconds(delay)).severity()).isEqualTo(severity);
   }
 
   @ParameterizedTest
@@ -55,7 +54,7 @@ class OutboxRulesTest {
     "ONE_TABLE, 61, FALLBACK_ROWS"
   })
   void should_judge_the_rows_of_a_released_installation(
-      OutboxMode mode, long seconds, FindingKind kind) {
+      OutboxMode mode, long seconds, Condition kind) {
     Duration age = Duration.ofSeconds(seconds);
 
     assertThat(kinds(outbox(mode, new WaitingRows(3, age), null), age))
@@ -64,7 +63,7 @@ class OutboxRulesTest {
 
   @ParameterizedTest
   @CsvSource({"5, STATUS_UNKNOWN", "61, OLDEST_UNPUBLISHED_TOO_OLD"})
-  void should_not_trust_an_estimate_when_no_connector_is_connected(long seconds, FindingKind kind) {
+  void should_not_trust_an_estimate_when_no_connector_is_connected(long seconds, Condition kind) {
     SlotAssessment slot =
         Scene.healthy()
             .next(look -> look.leave().write(1 << 20).inactiveFor = Duration.ofSeconds(seconds));
@@ -75,7 +74,7 @@ class OutboxRulesTest {
 
   @ParameterizedTest
   @CsvSource({"299, PUBLISH_ERRORS", "300,"})
-  void should_report_a_publish_error_for_five_minutes(long seconds, FindingKind kind) {
+  void should_report_a_publish_error_for_five_minutes(long seconds, Condition kind) {
     assertThat(
             kinds(
                 outbox(
@@ -149,7 +148,7 @@ class OutboxRulesTest {
     "0, held_stranded, NEEDS_REPAIR,   on.violation=park"
   })
   void should_not_blame_the_connector_or_the_slot_for_held_events(
-      int parked, String code, FindingKind kind, String advice) {
+      int parked, String code, Condition kind, String advice) {
     Duration age = Duration.ofMinutes(10);
     RelayStatus status =
         new RelayStatus(
@@ -178,7 +177,7 @@ class OutboxRulesTest {
 
     assertThat(found)
         .extracting(Diagnosis::kind)
-        .containsExactlyInAnyOrder(kind, FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+        .containsExactlyInAnyOrder(kind, Condition.OLDEST_UNPUBLISHED_TOO_OLD);
     assertThat(found.stream().map(Diagnosis::actions).toList().toString())
         .contains(advice)
         .doesNotContain("/restart", "recover");
@@ -221,10 +220,10 @@ class OutboxRulesTest {
     OutboxSample idle =
         outbox(OutboxMode.POLLING, WaitingRows.NONE, status("polling", 0, null, null));
 
-    assertThat(kinds(idle, Duration.ZERO)).containsExactly(FindingKind.NO_RELAY);
+    assertThat(kinds(idle, Duration.ZERO)).containsExactly(Condition.NO_RELAY);
   }
 
-  private static List<FindingKind> kinds(
+  private static List<Condition> kinds(
       OutboxSample outbox, Duration estimate, SlotAssessment... slots) {
     return new OutboxRules(
             outbox, estimate, List.of(slots), Thresholds.DEFAULTS, null, Commands.UNKNOWN)

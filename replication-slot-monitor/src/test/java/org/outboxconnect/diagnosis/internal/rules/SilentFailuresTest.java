@@ -38,7 +38,7 @@ class SilentFailuresTest {
     scene.look.connector = debezium(offset, Map.of());
 
     assertThat(scene.run(Duration.ofSeconds(30), Look::consume).judgement())
-        .returns(FindingKind.OFFSET_BEYOND_WAL, Judgement::kind)
+        .returns(Condition.OFFSET_BEYOND_WAL, Judgement::kind)
         .returns(Severity.CRITICAL, Judgement::severity);
     assertThat(
             scene
@@ -48,7 +48,7 @@ class SilentFailuresTest {
                 .judgement()
                 .kind())
         .as("events were skipped while the WAL caught up")
-        .isEqualTo(FindingKind.OFFSET_BEYOND_WAL);
+        .isEqualTo(Condition.OFFSET_BEYOND_WAL);
     assertThat(
             scene
                 .next(look -> look.connector = debezium(offset - 1, Map.of()))
@@ -83,7 +83,7 @@ class SilentFailuresTest {
             .judgement();
 
     assertThat(judgement)
-        .returns(FindingKind.CONNECTOR_SKIPS_OUTBOX, Judgement::kind)
+        .returns(Condition.CONNECTOR_SKIPS_OUTBOX, Judgement::kind)
         .returns(Severity.CRITICAL, Judgement::severity);
     assertThat(judgement.cause()).contains("public.outbox", "table.include.list=shop.orders");
   }
@@ -97,7 +97,7 @@ class SilentFailuresTest {
                         look.consume().connector =
                             debezium(look.head, Map.of()).withRivals(Set.of("other")))
                 .judgement())
-        .returns(FindingKind.SLOT_SHARED, Judgement::kind)
+        .returns(Condition.SLOT_SHARED, Judgement::kind)
         .returns(Verdict.UNKNOWN, Judgement::verdict);
   }
 

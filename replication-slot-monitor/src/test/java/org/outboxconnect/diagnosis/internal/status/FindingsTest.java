@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.ConnectorRules;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -34,7 +34,7 @@ class FindingsTest {
     "STOPPED, UNASSIGNED, CONNECTOR_STOPPED",
     "RUNNING, FAILED, TASK_FAILED"
   })
-  void should_judge_a_connector_without_a_slot(String state, String task, FindingKind kind) {
+  void should_judge_a_connector_without_a_slot(String state, String task, Condition kind) {
     ConnectSample sample =
         ConnectSamples.of(
             "poller", state, List.of(new ConnectSample.Task(0, task, "worker:8083")), null);
@@ -56,7 +56,7 @@ class FindingsTest {
     assertThat(findings)
         .filteredOn(finding -> finding.subject().name().equals("orders_outbox"))
         .extracting(Finding::kind)
-        .containsExactly(FindingKind.NO_CONSUMER, FindingKind.HORIZON);
+        .containsExactly(Condition.NO_CONSUMER, Condition.HORIZON);
   }
 
   @Test
@@ -80,12 +80,12 @@ class FindingsTest {
 
     assertThat(Incident.of(status))
         .extracting(incident -> incident.cause().kind())
-        .containsExactly(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING);
+        .containsExactly(Condition.SLOT_LOST, Condition.SLOT_MISSING);
     Incident lost = Incident.of(status).get(0);
     assertThat(lost.effects())
         .allSatisfy(effect -> assertThat(effect.actions()).isEqualTo(lost.cause().actions()))
         .extracting(Finding::kind)
-        .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.CONNECTOR_STOPPED);
+        .contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD, Condition.CONNECTOR_STOPPED);
     assertThat(StatusPage.render(status).split("card finding ", -1)).hasSize(3);
   }
 
@@ -111,7 +111,7 @@ class FindingsTest {
     assertThat(Incident.of(status))
         .filteredOn(incident -> incident.cause().actions().contains(spill))
         .extracting(incident -> incident.cause().kind())
-        .containsExactly(FindingKind.CONNECTOR_STOPPED);
+        .containsExactly(Condition.CONNECTOR_STOPPED);
   }
 
   @Test
@@ -126,11 +126,10 @@ class FindingsTest {
     assertThat(Statuses.with(polled, List.of(absent), List.of()).findings())
         .extracting(Finding::kind)
         .containsExactlyInAnyOrder(
-            FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECTOR_MISSING);
+            Condition.EVENTS_PARKED, Condition.NO_RELAY, Condition.CONNECTOR_MISSING);
     assertThat(Statuses.with(polled, List.of(absent, unreadable), List.of()).findings())
         .extracting(Finding::kind)
-        .containsOnly(
-            FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECT_UNREACHABLE);
+        .containsOnly(Condition.EVENTS_PARKED, Condition.NO_RELAY, Condition.CONNECT_UNREACHABLE);
   }
 
   @Test

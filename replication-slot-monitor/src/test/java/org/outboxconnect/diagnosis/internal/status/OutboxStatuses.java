@@ -17,6 +17,6 @@ public final class OutboxStatuses {
   public static OutboxStatus of(OutboxSample sample, @Nullable Duration oldest) {
     OutboxRules rules =
         new OutboxRules(sample, oldest, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
-    return new OutboxStatus(sample, oldest, rules.summary(), rules.diagnoses());
+    return new OutboxStatus(sample, oldest, false, rules.diagnoses());
   }
 }

@@ -164,7 +164,7 @@ public final class ServerBuilder {
             null);
     OutboxRules rules =
         new OutboxRules(sample, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
-    outboxes.add(new OutboxStatus(sample, age, rules.summary(), rules.diagnoses()));
+    outboxes.add(new OutboxStatus(sample, age, false, rules.diagnoses()));
     return this;
   }
 

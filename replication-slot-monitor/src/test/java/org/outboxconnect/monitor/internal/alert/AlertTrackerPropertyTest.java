@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Subject;
@@ -89,7 +89,7 @@ class AlertTrackerPropertyTest {
   void should_never_tell_the_same_twice_without_a_resolve_or_the_interval_in_between(
       @ForAll("polls") List<Poll> polls) {
     Map<Subject, Instant> begun = new HashMap<>();
-    Map<Subject, Set<FindingKind>> kinds = new HashMap<>();
+    Map<Subject, Set<Condition>> kinds = new HashMap<>();
     Map<Subject, Finding> mostUrgent = new HashMap<>();
     for (AlertMessage message : run(polls)) {
       Subject subject = message.finding().subject();

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Map;
 import org.outboxconnect.diagnosis.internal.rules.Absence;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Judgements;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
@@ -52,7 +52,7 @@ final class Polls {
   static Finding finding(Subject subject, String kind, Severity severity, String cause) {
     return new Finding(
         subject,
-        Diagnosis.of(FindingKind.valueOf(kind.toUpperCase(Locale.ROOT)), severity, cause),
+        Diagnosis.of(Condition.valueOf(kind.toUpperCase(Locale.ROOT)), severity, cause),
         null,
         null);
   }

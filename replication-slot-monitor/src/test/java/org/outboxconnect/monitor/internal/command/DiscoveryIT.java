@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.status.Finding;
@@ -92,7 +92,7 @@ class DiscoveryIT {
     assertThat(status.outboxes().get(0).outbox().oldestUnpublished())
         .isBetween(Duration.ofMinutes(8), Duration.ofMinutes(9));
     assertThat(kinds(status))
-        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_CONSUMER);
+        .containsExactly(Condition.OLDEST_UNPUBLISHED_TOO_OLD, Condition.NO_CONSUMER);
     assertThat(check(status).state()).isEqualTo(CheckState.CRITICAL);
   }
 
@@ -103,7 +103,7 @@ class DiscoveryIT {
     sql(
         APPEND.formatted("o-1", "NULL"),
         "UPDATE outbox SET created_at = now() - interval '11 minutes'");
-    assertThat(kinds(poll())).contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+    assertThat(kinds(poll())).contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD);
     assertThat(poll().outboxes().get(0).outbox().sample().status().problemCode())
         .isEqualTo("relay_unknown");
     sql("DELETE FROM outbox");
@@ -165,12 +165,12 @@ class DiscoveryIT {
     stopped8MinutesAgo();
     try (Monitor monitor = start(Duration.ofMillis(100));
         Connection locking = DATABASE.server().connect()) {
-      await(monitor, FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+      await(monitor, Condition.OLDEST_UNPUBLISHED_TOO_OLD);
       locking.setAutoCommit(false);
       Sql.run(locking, "LOCK TABLE outbox");
 
-      MonitorStatus locked = await(monitor, FindingKind.STATUS_UNKNOWN);
-      assertThat(kinds(locked)).contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+      MonitorStatus locked = await(monitor, Condition.STATUS_UNKNOWN);
+      assertThat(kinds(locked)).contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD);
       assertThat(locked.outboxes().get(0).outbox().oldestUnpublished()).isNull();
     }
   }
@@ -182,7 +182,7 @@ class DiscoveryIT {
 
     MonitorStatus status = poll();
 
-    assertThat(kinds(status)).containsExactly(FindingKind.SLOT_MISSING);
+    assertThat(kinds(status)).containsExactly(Condition.SLOT_MISSING);
     assertThat(check(status).line()).startsWith("WARNING").contains("No event is lost");
 
     sql("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
@@ -200,8 +200,8 @@ class DiscoveryIT {
     assertThat(Incident.of(poll()))
         .extracting(incident -> incident.cause().kind(), incident -> incident.cause().severity())
         .containsExactly(
-            tuple(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, Severity.CRITICAL),
-            tuple(FindingKind.SLOT_MISSING, Severity.WARNING));
+            tuple(Condition.OLDEST_UNPUBLISHED_TOO_OLD, Severity.CRITICAL),
+            tuple(Condition.SLOT_MISSING, Severity.WARNING));
   }
 
   @Test
@@ -224,12 +224,12 @@ class DiscoveryIT {
       int process = report.unwrap(PGConnection.class).getBackendPID();
 
       assertThat(poll().findings())
-          .filteredOn(finding -> finding.kind() == FindingKind.VACUUM_BLOCKED)
+          .filteredOn(finding -> finding.kind() == Condition.VACUUM_BLOCKED)
           .flatMap(Finding::actions)
           .anyMatch(action -> action.contains("pg_terminate_backend(%d)".formatted(process)));
 
       Sql.run(report, "COMMIT");
-      assertThat(kinds(poll())).doesNotContain(FindingKind.VACUUM_BLOCKED);
+      assertThat(kinds(poll())).doesNotContain(Condition.VACUUM_BLOCKED);
     }
   }
 
@@ -237,7 +237,7 @@ class DiscoveryIT {
   void should_name_a_parked_event_and_still_notice_a_stall() throws Exception {
     park();
 
-    assertThat(kinds(poll())).containsExactly(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY);
+    assertThat(kinds(poll())).containsExactly(Condition.EVENTS_PARKED, Condition.NO_RELAY);
     Finding parked = poll().findings().get(0);
     assertThat(parked.cause()).contains(EVENT, "size");
 
@@ -247,16 +247,14 @@ class DiscoveryIT {
     MonitorStatus held = poll();
     assertThat(kinds(held))
         .containsExactly(
-            FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
-            FindingKind.EVENTS_PARKED,
-            FindingKind.NO_RELAY);
+            Condition.OLDEST_UNPUBLISHED_TOO_OLD, Condition.EVENTS_PARKED, Condition.NO_RELAY);
     assertThat(held.findings().get(0).cause()).contains("behind parked event " + EVENT);
     assertThat(held.findings().get(0).actions()).isEqualTo(parked.actions());
 
     follow(parked);
     MonitorStatus stalled = poll();
     assertThat(kinds(stalled))
-        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_RELAY);
+        .containsExactly(Condition.OLDEST_UNPUBLISHED_TOO_OLD, Condition.NO_RELAY);
     assertThat(stalled.findings().get(0).cause()).doesNotContain("parked");
   }
 
@@ -264,20 +262,20 @@ class DiscoveryIT {
   void should_give_the_relay_one_poll_to_publish_a_released_event() throws Exception {
     park();
     try (Monitor monitor = start(Duration.ofMillis(100))) {
-      List<List<FindingKind>> polls = new CopyOnWriteArrayList<>();
+      List<List<Condition>> polls = new CopyOnWriteArrayList<>();
       // At this interval, one slow poll also makes the server count as unreachable.
       monitor.onStatus(
           status ->
               polls.add(
                   kinds(status).stream()
-                      .filter(kind -> kind != FindingKind.SERVER_UNREACHABLE)
-                      .filter(kind -> kind != FindingKind.NO_RELAY)
+                      .filter(kind -> kind != Condition.SERVER_UNREACHABLE)
+                      .filter(kind -> kind != Condition.NO_RELAY)
                       .toList()));
       Wait.require("a poll", Duration.ofSeconds(30), () -> !polls.isEmpty());
       sql("SELECT outbox_release()");
-      await(monitor, FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+      await(monitor, Condition.OLDEST_UNPUBLISHED_TOO_OLD);
 
-      assertThat(polls).containsSequence(List.of(FindingKind.EVENTS_PARKED), List.of());
+      assertThat(polls).containsSequence(List.of(Condition.EVENTS_PARKED), List.of());
     }
   }
 
@@ -285,7 +283,7 @@ class DiscoveryIT {
   void should_report_a_gap_until_it_is_acknowledged() throws Exception {
     sql("SELECT outbox_note_gap('outbox', 'the slot was recreated')");
     beat();
-    assertThat(kinds(poll())).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(kinds(poll())).containsExactly(Condition.POSSIBLE_GAP);
 
     follow(poll().findings().get(0));
     assertThat(poll().findings()).isEmpty();
@@ -319,11 +317,11 @@ class DiscoveryIT {
     beat();
     try {
       setSynchronousStandbys("standby1");
-      assertThat(kinds(poll())).containsExactly(FindingKind.STANDBY_BLOCKS_COMMITS);
+      assertThat(kinds(poll())).containsExactly(Condition.STANDBY_BLOCKS_COMMITS);
 
       setSynchronousStandbys("FIRST 1 (standby1, *)");
       assertThat(kinds(poll()))
-          .containsExactly(FindingKind.STANDBY_BLOCKS_COMMITS, FindingKind.SYNCHRONOUS_STANDBY);
+          .containsExactly(Condition.STANDBY_BLOCKS_COMMITS, Condition.SYNCHRONOUS_STANDBY);
 
       Properties login = new Properties();
       login.setProperty("user", DATABASE.server().user());
@@ -354,7 +352,7 @@ class DiscoveryIT {
         assertThat(check(poll()).line())
             .startsWith("CRITICAL")
             .contains("synchronous_standby_names", "[outbox]");
-        assertThat(kinds(poll())).doesNotContain(FindingKind.STANDBY_BLOCKS_COMMITS);
+        assertThat(kinds(poll())).doesNotContain(Condition.STANDBY_BLOCKS_COMMITS);
       }
     } finally {
       setSynchronousStandbys("");
@@ -373,7 +371,7 @@ class DiscoveryIT {
       Sql.ask(connection, "SELECT pg_logical_emit_message(true, 'test', 'x')");
       setSynchronousStandbys("standby1");
       try {
-        assertThat(kinds(poll())).doesNotContain(FindingKind.STANDBY_BLOCKS_COMMITS);
+        assertThat(kinds(poll())).doesNotContain(Condition.STANDBY_BLOCKS_COMMITS);
         Future<?> commit =
             service.submit(
                 () -> {
@@ -383,7 +381,7 @@ class DiscoveryIT {
         await(
             "SELECT bool_or(wait_event = 'SyncRep' AND query_start < now() - interval '10 seconds') FROM pg_stat_activity");
 
-        assertThat(kinds(poll())).contains(FindingKind.STANDBY_BLOCKS_COMMITS);
+        assertThat(kinds(poll())).contains(Condition.STANDBY_BLOCKS_COMMITS);
         assertThat(commit).isNotDone();
       } finally {
         setSynchronousStandbys("");
@@ -420,7 +418,7 @@ class DiscoveryIT {
     beat();
 
     MonitorStatus status = poll();
-    assertThat(kinds(status)).containsExactly(FindingKind.NEEDS_REPAIR, FindingKind.DEAD_LETTERS);
+    assertThat(kinds(status)).containsExactly(Condition.NEEDS_REPAIR, Condition.DEAD_LETTERS);
     assertThat(status.outboxes().get(0).outbox().sample().status().problemCode())
         .isEqualTo("adoption_trigger_missing");
     assertThat(check(status).line())
@@ -473,7 +471,7 @@ class DiscoveryIT {
     sql("UPDATE outbox_heartbeat SET beat_at = beat_at - interval '8 minutes'");
   }
 
-  private static List<FindingKind> kinds(MonitorStatus status) {
+  private static List<Condition> kinds(MonitorStatus status) {
     return status.findings().stream().map(Finding::kind).toList();
   }
 
@@ -490,7 +488,7 @@ class DiscoveryIT {
     }
   }
 
-  private static MonitorStatus await(Monitor monitor, FindingKind kind) {
+  private static MonitorStatus await(Monitor monitor, Condition kind) {
     Wait.require(
         kind.label(), Duration.ofSeconds(30), () -> kinds(monitor.board().get()).contains(kind));
     return monitor.board().get();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.Finding;
@@ -78,13 +78,12 @@ class OneTableFaultsIT {
     sql("SELECT pg_drop_replication_slot('outbox')", STAYED_ROW);
     assertThat(faults())
         .extracting(Finding::kind)
-        .containsExactly(FindingKind.SLOT_MISSING, FindingKind.FALLBACK_ROWS);
+        .containsExactly(Condition.SLOT_MISSING, Condition.FALLBACK_ROWS);
 
     paste(faults().get(0), "repair.sql");
 
-    assertThat(only(FindingKind.POSSIBLE_GAP).cause())
-        .containsPattern("committed before 20\\d\\d-");
-    paste(only(FindingKind.POSSIBLE_GAP), "acknowledge.sql");
+    assertThat(only(Condition.POSSIBLE_GAP).cause()).containsPattern("committed before 20\\d\\d-");
+    paste(only(Condition.POSSIBLE_GAP), "acknowledge.sql");
     assertThat(faults()).isEmpty();
   }
 
@@ -95,11 +94,11 @@ class OneTableFaultsIT {
     assertThat(faults()).isEmpty();
     sql(STAYED_ROW);
 
-    assertThat(only(FindingKind.FALLBACK_ROWS).cause()).contains("1 event stayed");
+    assertThat(only(Condition.FALLBACK_ROWS).cause()).contains("1 event stayed");
     try (ServerPoller poller = new ServerPoller(access(), List.of(), InstantSource.system())) {
       assertThat(stayed(poller)).as("a new count has a greater age").isEqualTo(stayed(poller));
     }
-    paste(only(FindingKind.FALLBACK_ROWS), "repair.sql");
+    paste(only(Condition.FALLBACK_ROWS), "repair.sql");
     assertThat(faults()).isEmpty();
   }
 
@@ -133,7 +132,7 @@ class OneTableFaultsIT {
 
     sql("DROP TABLE \"Bill's\"", SECOND);
 
-    Finding finding = only(FindingKind.PUBLICATION_WRONG);
+    Finding finding = only(Condition.PUBLICATION_WRONG);
     assertThat(finding.cause()).contains("publication [%s]".formatted(publication), "Bill's");
     paste(finding, "repair.sql");
     assertThat(faults()).isEmpty();
@@ -150,7 +149,7 @@ class OneTableFaultsIT {
 
     sql("CREATE TABLE third (LIKE outbox INCLUDING ALL)");
 
-    Finding finding = only(FindingKind.PUBLICATION_WRONG);
+    Finding finding = only(Condition.PUBLICATION_WRONG);
     assertThat(finding.cause()).contains("no publication lists public.third");
     assertThat(finding.actions().toString()).doesNotContain("SET outbox.");
   }
@@ -175,7 +174,7 @@ class OneTableFaultsIT {
           () -> Sql.ask(primary, "SELECT count(replay_lsn) FROM pg_stat_replication").equals("1"));
 
       if (major >= 17) {
-        paste(only(FindingKind.SLOT_ORPHANED), "ALTER_REPLICATION_SLOT");
+        paste(only(Condition.SLOT_ORPHANED), "ALTER_REPLICATION_SLOT");
       }
       assertThat(faults()).isEmpty();
       assertThat(Sql.ask(primary, position)).isEqualTo(before);
@@ -223,7 +222,7 @@ class OneTableFaultsIT {
     assertThat(process.waitFor()).as("%s%n%s", action, output).isZero();
   }
 
-  private Finding only(FindingKind kind) {
+  private Finding only(Condition kind) {
     List<Finding> faults = faults();
     assertThat(faults).extracting(Finding::kind).containsExactly(kind);
     return faults.get(0);
@@ -231,11 +230,9 @@ class OneTableFaultsIT {
 
   /** The findings, without those that only say that these tests run no connector. */
   private List<Finding> faults() {
-    List<FindingKind> unread =
+    List<Condition> unread =
         List.of(
-            FindingKind.STATUS_UNKNOWN,
-            FindingKind.NO_CONSUMER,
-            FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+            Condition.STATUS_UNKNOWN, Condition.NO_CONSUMER, Condition.OLDEST_UNPUBLISHED_TOO_OLD);
     return poll().findings().stream().filter(each -> !unread.contains(each.kind())).toList();
   }
 

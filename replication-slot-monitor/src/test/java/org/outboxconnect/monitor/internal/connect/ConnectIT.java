@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -267,7 +267,7 @@ class ConnectIT {
         MonitorStatus status = monitor.board().get();
         assertThat(status.findings())
             .extracting(Finding::kind)
-            .doesNotContain(FindingKind.CONNECT_UNREACHABLE);
+            .doesNotContain(Condition.CONNECT_UNREACHABLE);
         assertThat(Incident.of(status).get(0).cause().actions().get(0))
             .contains(
                 "`outboxctl install --outbox public.outbox --name %s --connect %s --url postgres://"

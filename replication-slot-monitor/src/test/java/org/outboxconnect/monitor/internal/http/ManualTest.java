@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.status.Statuses;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
 
@@ -44,7 +44,7 @@ class ManualTest {
 
   @ParameterizedTest
   @EnumSource
-  void should_serve_the_runbook_of_every_kind_of_finding(FindingKind kind) throws Exception {
+  void should_serve_the_runbook_of_every_kind_of_finding(Condition kind) throws Exception {
     HttpResponse<String> page = get("/" + kind.runbook());
 
     assertThat(page.statusCode()).as(kind.runbook()).isEqualTo(200);

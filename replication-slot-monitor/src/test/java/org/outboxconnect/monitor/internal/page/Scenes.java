@@ -96,7 +96,7 @@ final class Scenes {
                 new Discovery(true, Reading.known(1), Reading.known(rows), null)),
             plain.slots(),
             plain.trends(),
-            List.of(new OutboxStatus(outbox, rules.oldest(), rules.summary(), rules.diagnoses())),
+            List.of(new OutboxStatus(outbox, rules.oldest(), false, rules.diagnoses())),
             0,
             plain.took(),
             Commands.UNKNOWN);

@@ -22,7 +22,7 @@ import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -38,7 +38,6 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.internal.config.Selections;
@@ -53,8 +52,7 @@ class OneTableTest {
   private final SampleProcessor processor =
       new SampleProcessor(
           Selections.ALL::selects,
-          new Assessor(
-              new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN),
+          new Assessor(Set.of(), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN),
           new ServerHistory());
   private String database = "app";
   private List<String> publications = List.of("outbox");
@@ -84,7 +82,7 @@ class OneTableTest {
 
     assertThat(run(Duration.ofSeconds(60), idle -> {})).isEmpty();
     assertThat(run(Duration.ofSeconds(30), idle -> {}))
-        .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+        .contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD);
     assertThat(status.findings().get(0).cause()).contains("no connector is connected");
   }
 
@@ -92,7 +90,7 @@ class OneTableTest {
   void should_not_say_ok_when_the_connector_left_before_the_first_poll() {
     look.leave();
 
-    assertThat(run(Duration.ofSeconds(30), idle -> {})).contains(FindingKind.STATUS_UNKNOWN);
+    assertThat(run(Duration.ofSeconds(30), idle -> {})).contains(Condition.STATUS_UNKNOWN);
     assertThat(status.findings().get(0).cause()).contains("no connector is connected");
   }
 
@@ -103,7 +101,7 @@ class OneTableTest {
 
     assertThat(run(Duration.ofMinutes(3), unconfirmed)).isEmpty();
     assertThat(run(Duration.ofSeconds(75), unconfirmed))
-        .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+        .contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD);
   }
 
   @Test
@@ -121,7 +119,7 @@ class OneTableTest {
     assertThat(watchedSlots()).containsExactly("outbox");
 
     look.connector = null;
-    assertThat(poll(each -> each.present = false)).contains(FindingKind.SLOT_MISSING);
+    assertThat(poll(each -> each.present = false)).contains(Condition.SLOT_MISSING);
     assertThat(watchedSlots()).containsExactly("outbox");
   }
 
@@ -129,7 +127,7 @@ class OneTableTest {
   void should_report_a_slot_as_missing_only_while_the_database_has_none() {
     publications = List.of("events");
 
-    assertThat(poll(each -> each.present = false)).contains(FindingKind.SLOT_MISSING);
+    assertThat(poll(each -> each.present = false)).contains(Condition.SLOT_MISSING);
     assertThat(poll(each -> each.present = true)).isEmpty();
   }
 
@@ -156,7 +154,7 @@ class OneTableTest {
     publications = List.of();
     look.connector = connector("outbox", HEARTBEAT, null);
 
-    assertThat(pollHealthy()).containsExactly(FindingKind.PUBLICATION_WRONG);
+    assertThat(pollHealthy()).containsExactly(Condition.PUBLICATION_WRONG);
   }
 
   @Test
@@ -172,39 +170,39 @@ class OneTableTest {
             Discovery.NONE.deadLetters(),
             null);
 
-    assertThat(pollHealthy()).containsExactly(FindingKind.STATUS_UNKNOWN);
+    assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
     assertThat(watchedSlots()).isEmpty();
   }
 
   static Stream<Arguments> faults() {
     return Stream.of(
-        fault(FindingKind.SLOT_LOST, test -> test.look.lose()),
-        fault(FindingKind.SLOT_MISSING, test -> test.look.present = false),
-        fault(FindingKind.NO_CONSUMER, test -> test.look.leave().write(MB)),
-        fault(FindingKind.HORIZON, test -> test.look.catalogXminAge = 60_000_000),
-        fault(FindingKind.PUBLICATION_WRONG, test -> test.publications = List.of()),
-        fault(FindingKind.IDLE_PINNED, test -> test.look.write(2 * MB).decode().reply()),
+        fault(Condition.SLOT_LOST, test -> test.look.lose()),
+        fault(Condition.SLOT_MISSING, test -> test.look.present = false),
+        fault(Condition.NO_CONSUMER, test -> test.look.leave().write(MB)),
+        fault(Condition.HORIZON, test -> test.look.catalogXminAge = 60_000_000),
+        fault(Condition.PUBLICATION_WRONG, test -> test.publications = List.of()),
+        fault(Condition.IDLE_PINNED, test -> test.look.write(2 * MB).decode().reply()),
         fault(
-            FindingKind.COMMIT_BLOCKED,
+            Condition.COMMIT_BLOCKED,
             test ->
                 test.look.write(500).decode().reply().connector =
                     connector("outbox", HEARTBEAT, null)),
-        fault(FindingKind.GAP, test -> test.look.connector = connector("outbox", "", new Lsn(1))),
+        fault(Condition.GAP, test -> test.look.connector = connector("outbox", "", new Lsn(1))),
         fault(
-            FindingKind.OFFSET_BEYOND_WAL,
+            Condition.OFFSET_BEYOND_WAL,
             test -> test.look.connector = connector("outbox", "", new Lsn(Long.MAX_VALUE))),
         fault(
-            FindingKind.CONNECTOR_SKIPS_OUTBOX,
+            Condition.CONNECTOR_SKIPS_OUTBOX,
             test -> test.look.connector = connector("other", "", null)));
   }
 
-  private static Arguments fault(FindingKind kind, Consumer<OneTableTest> change) {
+  private static Arguments fault(Condition kind, Consumer<OneTableTest> change) {
     return Arguments.of(kind, change);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("faults")
-  void should_advise_nothing_that_the_setup_lacks(FindingKind kind, Consumer<OneTableTest> fault) {
+  void should_advise_nothing_that_the_setup_lacks(Condition kind, Consumer<OneTableTest> fault) {
     pollHealthy();
 
     assertThat(run(Duration.ofMinutes(6), each -> fault.accept(this))).contains(kind);
@@ -220,12 +218,12 @@ class OneTableTest {
   void should_name_a_gap_until_it_is_acknowledged_although_the_offset_is_rarely_read() {
     PossibleGap gap = new PossibleGap(look.now.minusSeconds(600), look.now);
     look.connector = ours(new Lsn(look.head), gap);
-    assertThat(poll(idle -> {})).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(poll(idle -> {})).containsExactly(Condition.POSSIBLE_GAP);
 
     look.connector = ours(null, null);
-    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(pollHealthy()).containsExactly(Condition.POSSIBLE_GAP);
     look.connector = null;
-    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(pollHealthy()).containsExactly(Condition.POSSIBLE_GAP);
     assertThat(status.findings().get(0).cause()).contains(gap.period());
 
     notes = new GapNotes(null, look.now);
@@ -236,25 +234,25 @@ class OneTableTest {
 
   static Stream<Arguments> faultsOfOurClass() {
     return Stream.of(
-        fault(FindingKind.SLOT_LOST, test -> test.look.lose()),
-        fault(FindingKind.SLOT_MISSING, test -> test.look.present = false),
-        fault(FindingKind.PUBLICATION_WRONG, test -> test.publications = List.of()),
-        fault(FindingKind.GAP, test -> test.look.leave().connector = ours(new Lsn(1), null)),
+        fault(Condition.SLOT_LOST, test -> test.look.lose()),
+        fault(Condition.SLOT_MISSING, test -> test.look.present = false),
+        fault(Condition.PUBLICATION_WRONG, test -> test.publications = List.of()),
+        fault(Condition.GAP, test -> test.look.leave().connector = ours(new Lsn(1), null)),
         fault(
-            FindingKind.NO_CONSUMER,
+            Condition.NO_CONSUMER,
             test -> test.look.leave().connector = ours(new Lsn(Long.MAX_VALUE), null)));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("faultsOfOurClass")
   void should_never_advise_to_stop_our_class_or_to_delete_its_offsets(
-      FindingKind kind, Consumer<OneTableTest> fault) {
+      Condition kind, Consumer<OneTableTest> fault) {
     look.connector = ours(null, null);
     pollHealthy();
 
     assertThat(run(Duration.ofMinutes(6), each -> fault.accept(this)))
         .contains(kind)
-        .doesNotContain(FindingKind.OFFSET_BEYOND_WAL);
+        .doesNotContain(Condition.OFFSET_BEYOND_WAL);
 
     for (Finding finding : status.findings()) {
       assertThat(finding.actions().toString()).doesNotContainPattern("(?i)stop the|offsets");
@@ -315,19 +313,19 @@ class OneTableTest {
     return status.outboxes().stream().map(each -> each.outbox().sample().watch().slot()).toList();
   }
 
-  private List<FindingKind> run(Duration time, Consumer<Look> change) {
-    List<FindingKind> last = List.of();
+  private List<Condition> run(Duration time, Consumer<Look> change) {
+    List<Condition> last = List.of();
     for (Instant end = look.now.plus(time); look.now.isBefore(end); ) {
       last = poll(change);
     }
     return last;
   }
 
-  private List<FindingKind> pollHealthy() {
+  private List<Condition> pollHealthy() {
     return poll(each -> each.write(MB).consume());
   }
 
-  private List<FindingKind> poll(Consumer<Look> change) {
+  private List<Condition> poll(Consumer<Look> change) {
     look.now = look.now.plus(Scene.STEP);
     change.accept(look);
     ServerSample seen = look.sample();

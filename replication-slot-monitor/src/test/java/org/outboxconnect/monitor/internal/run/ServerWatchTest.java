@@ -20,7 +20,6 @@ import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -39,8 +38,7 @@ class ServerWatchTest {
 
   private ServerWatch watch(SlotSelection selection, Set<String> expected) {
     Assessor assessor =
-        new Assessor(
-            new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
+        new Assessor(expected, Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
     return new ServerWatch(
         "db",
         lags -> answer(),

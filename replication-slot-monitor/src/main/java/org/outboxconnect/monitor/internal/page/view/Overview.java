@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Human;
 import org.outboxconnect.diagnosis.internal.status.Incident;
@@ -146,7 +146,7 @@ public final class Overview {
 
   /** Whether a finding comes from a poll that is too old to rely on. */
   boolean isStale(Finding finding) {
-    return finding.kind() != FindingKind.SERVER_UNREACHABLE
+    return finding.kind() != Condition.SERVER_UNREACHABLE
         && finding.subject().type() != Subject.Type.CONNECTOR
         && status.servers().stream()
             .filter(server -> server.server().equals(finding.subject().server()))

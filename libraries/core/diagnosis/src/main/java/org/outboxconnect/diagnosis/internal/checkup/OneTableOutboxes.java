@@ -1,6 +1,7 @@
 package org.outboxconnect.diagnosis.internal.checkup;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,10 +67,38 @@ final class OneTableOutboxes {
           .filter(outbox -> !isSlotOfOtherDatabase(outbox, table, sample))
           .ifPresentOrElse(all::add, () -> unread.add(table));
     }
+    for (StandaloneTable table : List.copyOf(unread)) {
+      Optional<OutboxSample> outbox = misdirected(table, all, sample);
+      if (outbox.isPresent()) {
+        all.add(outbox.get());
+        unread.remove(table);
+      }
+    }
     previous = found;
     unread.removeIf(StandaloneTable::isListed);
     all.addAll(unlisted(unread, all, sample));
     return sample.withOutboxes(withGaps(all, sample));
+  }
+
+  /**
+   * Finds the slot of a table whose connector reads another publication than the table's own. That
+   * is the only connector of the one-table setup that has a slot in this database, and relays no
+   * other outbox.
+   */
+  private static Optional<OutboxSample> misdirected(
+      StandaloneTable table, List<OutboxSample> outboxes, ServerSample sample) {
+    List<String> spare =
+        sample.slots().stream()
+            .filter(slot -> isIn(slot, table))
+            .map(SlotSample::name)
+            .filter(slot -> outboxes.stream().noneMatch(outbox -> outbox.slots().contains(slot)))
+            .filter(slot -> captureOf(slot, sample) != null && vacant(slot, sample).isPresent())
+            .toList();
+    return table.ownPublications().stream()
+        .sorted()
+        .findFirst()
+        .filter(any -> spare.size() == 1)
+        .map(own -> table.relayedBy(spare.get(0), own));
   }
 
   /**
@@ -188,7 +217,8 @@ final class OneTableOutboxes {
    *
    * <p>Several connectors may match, because publications of other databases can have the same
    * name. This method ignores a connector whose slot is in another database. Among the remaining
-   * connectors, it prefers one whose slot exists.
+   * connectors, it prefers one whose slot exists, and then one whose slot is named after the
+   * publication.
    */
   private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
     boolean isOnlyPair =
@@ -210,9 +240,11 @@ final class OneTableOutboxes {
     }
     candidates.removeIf(outbox -> isSlotOfOtherDatabase(outbox, table, sample));
     return candidates.stream()
-        .filter(outbox -> sample.slot(slotOf(outbox.watch())).isPresent())
-        .findFirst()
-        .or(() -> candidates.stream().findFirst());
+        .min(
+            Comparator.comparing(
+                    (OutboxSample outbox) -> sample.slot(slotOf(outbox.watch())).isEmpty())
+                .thenComparing(
+                    outbox -> !slotOf(outbox.watch()).equals(outbox.watch().publication())));
   }
 
   /**

@@ -140,9 +140,9 @@ public final class SampleProcessor {
             connector,
             assessor.commands().of(connector));
     if (outdated && outbox.progress().isPresent()) {
-      return new OutboxStatus(outbox, null, rules.outdatedSummary(), rules.diagnoses());
+      return new OutboxStatus(outbox, null, true, rules.diagnoses());
     }
     List<Diagnosis> diagnoses = released.without(outbox, rules.diagnoses());
-    return new OutboxStatus(outbox, rules.oldest(), rules.summarize(diagnoses), diagnoses);
+    return new OutboxStatus(outbox, rules.oldest(), false, diagnoses);
   }
 }

@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
@@ -55,16 +57,21 @@ final class RegistryProbe {
       WHERE database <> pg_catalog.current_database() AND slot_name LIKE '%outbox%' ORDER BY 1
       """;
 
-  private List<Registered> outboxes = List.of();
+  private final Predicate<String> isWatched;
+  private final Map<String, List<Registered>> outboxesByHome = new TreeMap<>();
+
+  RegistryProbe(Predicate<String> isWatched) {
+    this.isWatched = isWatched;
+  }
 
   /** An outbox as its registry describes it. */
   record Registered(OutboxWatch watch, RelayStatus status) {}
 
   private record Schema(String kind, String name, String quoted, String roleSuffix) {}
 
-  /** The outboxes of the last successful read. */
+  /** The outboxes of the last successful read of each installation. */
   List<Registered> outboxes() {
-    return outboxes;
+    return outboxesByHome.values().stream().flatMap(List::stream).toList();
   }
 
   Discovery read(Session session, boolean standby) {
@@ -77,7 +84,9 @@ final class RegistryProbe {
           null);
     }
     Map<String, List<Schema>> schemas =
-        reading.value().orElseThrow().stream().collect(Collectors.groupingBy(Schema::kind));
+        reading.value().orElseThrow().stream()
+            .filter(schema -> isWatched.test(schema.name()))
+            .collect(Collectors.groupingBy(Schema::kind));
     List<Schema> inboxes = schemas.getOrDefault("inbox_parked", List.of());
     List<Schema> installed = schemas.getOrDefault("outbox_create", List.of());
     return new Discovery(
@@ -104,7 +113,7 @@ final class RegistryProbe {
   private Reading<Integer> status(
       Session session, List<Schema> homes, List<Schema> installed, boolean standby) {
     if (homes.isEmpty() || standby) {
-      outboxes = List.of();
+      outboxesByHome.clear();
       if (installed.isEmpty()) {
         return Discovery.NONE.outboxes();
       }
@@ -112,33 +121,31 @@ final class RegistryProbe {
           ? Reading.unknown(Reason.NOT_APPLICABLE, "this server is a standby")
           : tooOld(installed.get(0)); // The first versions have no outbox_read_status.
     }
-    List<Schema> outdated = new ArrayList<>();
-    Reading<Integer> count =
+    outboxesByHome.keySet().retainAll(homes.stream().map(Schema::name).toList());
+    List<Reading<Integer>> counts = homes.stream().map(home -> status(session, home)).toList();
+    return counts.stream()
+        .filter(Reading::hasFailed)
+        .findFirst()
+        .orElse(Reading.known(outboxes().size()));
+  }
+
+  /** Reads the outboxes of one installation, and returns their number. */
+  private Reading<Integer> status(Session session, Schema home) {
+    String query = PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname";
+    Reading<Reading<Integer>> count =
         session.ask(
             open -> {
-              List<Registered> found = new ArrayList<>();
-              for (Schema home : homes) {
-                if (SchemaPart.OUTBOX.isTooOld(open.connection(), home.quoted())) {
-                  outdated.add(home);
-                  continue;
-                }
-                found.addAll(
-                    open.list(
-                        PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname",
-                        row -> registered(home, row)));
+              if (SchemaPart.OUTBOX.isTooOld(open.connection(), home.quoted())) {
+                return tooOld(home);
               }
-              outboxes = List.copyOf(found);
-              return found.size();
-            });
-    if (!outdated.isEmpty()) {
-      return tooOld(outdated.get(0));
-    }
-    String roles =
-        homes.stream()
-            .map(home -> "outbox_monitor" + home.roleSuffix())
-            .distinct()
-            .collect(Collectors.joining(", "));
-    return count.isHidden() ? Reading.unknown(Reason.MISSING_PRIVILEGE, roles) : count;
+              List<Registered> found = open.list(query, row -> registered(home, row));
+              outboxesByHome.put(home.name(), found);
+              return Reading.known(found.size());
+            },
+            "outbox_monitor" + home.roleSuffix());
+    return count instanceof Reading.Unknown<?> failure
+        ? Reading.unknown(failure.reason(), failure.detail())
+        : count.value().orElseThrow();
   }
 
   private static Reading<Integer> tooOld(Schema home) {
@@ -176,11 +183,7 @@ final class RegistryProbe {
     List<DeadLetters> found = new ArrayList<>();
     for (Schema inbox : inboxes) {
       PostgresInboxAdmin.backlogs(session.connection(), inbox.quoted() + ".inbox_parked")
-          .forEach(
-              each ->
-                  found.add(
-                      new DeadLetters(
-                          inbox.name(), each.consumer(), each.deadLetters(), each.age())));
+          .forEach(each -> found.add(DeadLetters.of(inbox.name(), each)));
     }
     return List.copyOf(found);
   }

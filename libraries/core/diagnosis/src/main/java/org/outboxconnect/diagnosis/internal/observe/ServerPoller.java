@@ -52,11 +52,12 @@ public final class ServerPoller implements AutoCloseable {
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(new SmallThreads("outbox-monitor-deadline"));
   private final WalDirectoryCache walDirectory;
-  private final RegistryProbe registry = new RegistryProbe();
+
   private final StayedRowsProbe stayed = new StayedRowsProbe();
   private final StandaloneTableProbe standalone = new StandaloneTableProbe(stayed);
   private final LostBackends lost = new LostBackends();
   private final StoreProbe store;
+  private RegistryProbe registry = new RegistryProbe(schema -> true);
   private @Nullable Session session;
 
   /**
@@ -99,6 +100,11 @@ public final class ServerPoller implements AutoCloseable {
     this.clock = clock;
     this.walDirectory = new WalDirectoryCache(walDirectoryInterval);
     this.deadline = deadline;
+  }
+
+  /** Makes the polls ignore the installations and inboxes in all other schemas. */
+  public void restrictTo(String schema) {
+    registry = new RegistryProbe(schema::equals);
   }
 
   /**

@@ -98,12 +98,7 @@ final class StoreProbe implements AutoCloseable {
     try {
       return inbox.isInstalled()
           ? Reading.known(
-              inbox.backlogs().stream()
-                  .map(
-                      each ->
-                          new DeadLetters(
-                              schema(), each.consumer(), each.deadLetters(), each.age()))
-                  .toList())
+              inbox.backlogs().stream().map(each -> DeadLetters.of(schema(), each)).toList())
           : Discovery.NONE.deadLetters();
     } catch (StoreAdminException failure) {
       return Reading.unknown(Reason.FAILED, String.valueOf(failure.getMessage()));

@@ -3,6 +3,7 @@ package org.outboxconnect.diagnosis.internal.rules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.forecast.Forecast;
 import org.outboxconnect.diagnosis.internal.forecast.Headroom;
@@ -13,14 +14,13 @@ import org.outboxconnect.diagnosis.internal.history.SlotHistory;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 
 /**
  * Assesses the slots of a server from a sample, which is the data of one poll by the monitor. This
  * class keeps no state, and takes the earlier polls from a {@link ServerHistory}. The caller must
  * add the sample to that history first.
  *
- * @param expectations the slots that should exist on the server
+ * @param expected the slots that should exist on the server
  * @param limits the limits on a slot that have to be configured because the server cannot report
  *     them, such as the size of the WAL volume
  * @param thresholds the thresholds of the rules
@@ -28,7 +28,7 @@ import org.outboxconnect.diagnosis.internal.watch.Expectations;
  *     database
  */
 public record Assessor(
-    Expectations expectations, Limits limits, Thresholds thresholds, Commands commands) {
+    Set<String> expected, Limits limits, Thresholds thresholds, Commands commands) {
 
   /** Assesses all slots of a sample, and the expected slots that are missing from it. */
   public List<SlotAssessment> assess(ServerSample sample, ServerHistory history) {
@@ -48,7 +48,7 @@ public record Assessor(
                         .map(moves -> assess(sample, slot, moves, load, history)));
     Stream<SlotAssessment> absent =
         Stream.concat(
-                expectations.slots().stream(),
+                expected.stream(),
                 sample.outboxes().stream()
                     .filter(OutboxSample::needsItsSlots)
                     .flatMap(outbox -> outbox.slots().stream()))
@@ -73,7 +73,7 @@ public record Assessor(
                     history.lag(confirmed, sample.position().decodable(), sample.takenAt()));
     return new SlotAssessment(
         slot.name(),
-        !expectations.slots().isEmpty() && situation.isExpected(),
+        !expected.isEmpty() && situation.isExpected(),
         slot,
         Absence.of(slot, moves),
         lag.orElse(null),
@@ -96,7 +96,7 @@ public record Assessor(
         Forecast.of(headroom, load, stuck),
         stuck,
         thresholds,
-        expectations,
+        expected,
         commands.of(sample.connectors().get(slot.name())).in(slot));
   }
 
@@ -115,14 +115,14 @@ public record Assessor(
     Optional<Judgement> judgement;
     if (sample.isStandby()) {
       judgement =
-          Judgement.of(FindingKind.STATUS_UNKNOWN, Severity.INFO)
+          Judgement.of(Condition.STATUS_UNKNOWN)
               .because(
                   "Cannot tell whether the slot exists",
                   "this server is a standby and has no copy of it")
               .doing("Point the monitor at the primary");
     } else if (roleChanged.isPresent()) {
       judgement =
-          Judgement.of(FindingKind.STATUS_UNKNOWN, Severity.INFO)
+          Judgement.of(Condition.STATUS_UNKNOWN)
               .seconds("role_changed", roleChanged.get())
               .because(
                   "The slot does not exist yet",

@@ -6,6 +6,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.rules.Action.Command;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.schema.internal.OutboxProblem;
@@ -13,11 +14,10 @@ import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
- * Formats the shell commands that a finding recommends to the operator. Each recommended step of a
- * finding is called an <i>action</i>. The commands contain the real addresses and names, but no
- * credentials.
+ * Creates the commands and requests that a finding recommends. They contain the real addresses and
+ * names, but no credentials.
  *
- * @param database the database's URL; empty if unknown
+ * @param database the database's URL; empty if the caller adds the addresses to outboxctl commands
  * @param connector the connector to which the commands apply; null if unknown
  */
 public record Commands(String database, @Nullable ConnectSample connector) {
@@ -25,9 +25,8 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   /** The commands for a database and a connector whose addresses are unknown. */
   public static final Commands UNKNOWN = new Commands("", null);
 
-  /** The first words of the action that recommends {@code outboxctl spill}. */
-  public static final String SPILL =
-      "To release the slot's WAL meanwhile without losing events, run ";
+  /** The command that releases the WAL of a stalled slot. */
+  public static final String SPILL = "outboxctl spill";
 
   /** Returns the commands for the same database and another connector. */
   public Commands of(@Nullable ConnectSample other) {
@@ -48,38 +47,39 @@ public record Commands(String database, @Nullable ConnectSample connector) {
             connector);
   }
 
-  /** Formats an outboxctl command in backticks, with the known addresses as options. */
-  String outboxctl(String arguments) {
-    return "`outboxctl %s%s%s`"
-        .formatted(
-            arguments,
-            database.isEmpty() ? "" : " --url " + shellWord(database),
-            connector == null || connector.url() == null
-                ? ""
-                : " --connect %s --connector %s"
-                    .formatted(shellWord(connector.url()), shellWord(connector.connector())));
+  /** Creates an outboxctl command, which follows the words {@code before}. */
+  Command outboxctl(String before, String command, String options) {
+    String addresses = database.isEmpty() ? "" : " --url " + shellWord(database);
+    if (!database.isEmpty() && connector != null && connector.url() != null) {
+      addresses +=
+          " --connect %s --connector %s"
+              .formatted(shellWord(connector.url()), shellWord(connector.connector()));
+    }
+    return new Command(before, "outboxctl " + command, options + addresses, "");
   }
 
-  /** Formats a psql command in backticks that runs a file after the given statements. */
-  String psql(String statements, String file) {
-    boolean isPlain = statements.matches("[\\w .:;='-]*");
-    return "`psql%s -v ON_ERROR_STOP=1 -c %s -f %s`"
-        .formatted(
-            database.isEmpty() ? "" : " " + shellWord(database),
-            isPlain ? '"' + statements + '"' : shellWord(statements),
-            file);
+  /** Creates a psql command that runs a file after the given statements. */
+  Command psql(String before, String statements, String file) {
+    String url = database.isEmpty() ? "" : " " + shellWord(database);
+    String quoted =
+        statements.matches("[\\w .:;='-]*") ? '"' + statements + '"' : shellWord(statements);
+    return new Command(
+        before, "psql", "%s -v ON_ERROR_STOP=1 -c %s -f %s".formatted(url, quoted, file), "");
   }
 
-  /** Formats a psql command in backticks that sets the failover flag of a logical slot. */
-  String enableFailover(SlotSample slot) {
+  /** Creates a psql command that sets the failover flag of a logical slot. */
+  Command enableFailover(String before, SlotSample slot) {
     String url = (database.isEmpty() ? new Commands("postgres:///", null).in(slot) : this).database;
-    return "`psql %s -c 'ALTER_REPLICATION_SLOT \"%s\" (FAILOVER true)'`"
-        .formatted(shellWord(url + "?replication=database"), slot.name());
+    String arguments =
+        " %s -c 'ALTER_REPLICATION_SLOT \"%s\" (FAILOVER true)'"
+            .formatted(shellWord(url + "?replication=database"), slot.name());
+    return new Command(before, "psql", arguments, "");
   }
 
-  /** Formats an outboxctl command for one outbox. */
-  String outboxctl(String command, RelayStatus outbox) {
-    return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
+  /** Creates an outboxctl command for one outbox, or for the only one if that is null. */
+  Command forOutbox(String before, String command, @Nullable RelayStatus outbox) {
+    String table = outbox == null ? "" : " --outbox " + shellWord(outbox.table());
+    return outboxctl(before, command, table + schema(outbox));
   }
 
   /**
@@ -90,7 +90,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return new OutboxProblem.Command() {
       @Override
       public String of(String arguments) {
-        return outboxctl(arguments + schema(outbox));
+        return outboxctl("", arguments, schema(outbox)).sentence();
       }
 
       @Override
@@ -120,60 +120,49 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   /**
-   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
+   * Creates the {@code outboxctl install} command that recreates a deleted connector. If the
    * connector's name is unknown, the slot's name is used instead, because by default {@code
    * outboxctl install} gives the connector and the slot the same name.
    */
-  String install(RelayStatus outbox, @Nullable String name, String worker) {
+  Command install(String before, RelayStatus outbox, @Nullable String name, String worker) {
     String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);
     String unsharded =
         known == null || outbox.slots().size() < 2 ? known : known.replaceFirst("_\\d+_\\d+$", "");
-    return of(null)
-        .outboxctl(
-            "install --outbox %s%s%s --connect %s"
-                .formatted(
-                    shellWord(outbox.table()),
-                    schema(outbox),
-                    unsharded == null ? "" : " --name " + shellWord(unsharded),
-                    shellWord(worker)));
+    String named = unsharded == null ? "" : " --name " + shellWord(unsharded);
+    String options = " --outbox " + shellWord(outbox.table()) + schema(outbox) + named;
+    return of(null).outboxctl(before, "install", options + " --connect " + shellWord(worker));
   }
 
   /** The action that offers {@code outboxctl spill}. */
-  public String spill(RelayStatus outbox) {
-    return SPILL + of(null).outboxctl("spill", outbox);
+  public Action spill(RelayStatus outbox) {
+    String before = "To release the slot's WAL meanwhile without losing events, run ";
+    return of(null).forOutbox(before, "spill", outbox);
   }
 
   /**
-   * Formats the command that repairs a slot or publication. A schema before V37 has to be upgraded,
+   * Creates the command that repairs a slot or publication. A schema before V37 has to be upgraded,
    * which also restores the events that it has stored.
    */
-  String repair(@Nullable RelayStatus outbox) {
-    return outbox == null || outbox.keepsRows() ? recover(outbox) : upgrade(outbox);
+  Command repair(String before, @Nullable RelayStatus outbox) {
+    return outbox == null || outbox.keepsRows()
+        ? outboxctl(before, "recover", schema(outbox)).see("docs/operations/slot-recovery.md")
+        : upgrade(before, outbox);
   }
 
-  String upgrade(RelayStatus outbox) {
-    return outboxctl("install", outbox) + " (docs/operations/upgrading.md)";
+  Command upgrade(String before, RelayStatus outbox) {
+    return forOutbox(before, "install", outbox).see("docs/operations/upgrading.md");
   }
 
-  String recover(@Nullable RelayStatus outbox) {
-    return outboxctl("recover" + schema(outbox)) + " (docs/operations/slot-recovery.md)";
+  /** Creates a request about the connector, or only names its purpose if that is unknown. */
+  Action request(String purpose, String method, String path) {
+    if (connector == null || connector.url() == null) {
+      return Action.text(purpose);
+    }
+    String url = connector.url() + ConnectorModel.path(connector.connector()) + path;
+    return new Action.Request(purpose, method, url);
   }
 
-  /**
-   * Appends the curl command for a Kafka Connect request to an action. If the connector is unknown,
-   * it returns the action alone instead of guessing a name.
-   */
-  String request(String action, String method, String path) {
-    return connector == null || connector.url() == null
-        ? action
-        : "%s: `curl -X %s %s`"
-            .formatted(
-                action,
-                method,
-                shellWord(connector.url() + ConnectorModel.path(connector.connector()) + path));
-  }
-
-  String restart(String action) {
-    return request(action, "POST", "/restart?includeTasks=true");
+  Action restart(String purpose) {
+    return request(purpose, "POST", "/restart?includeTasks=true");
   }
 }

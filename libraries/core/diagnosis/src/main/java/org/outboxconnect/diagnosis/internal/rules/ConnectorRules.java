@@ -1,5 +1,6 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
@@ -7,7 +8,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -32,23 +32,14 @@ public final class ConnectorRules {
 
   private ConnectorRules() {}
 
-  /**
-   * The path of a connector in Kafka Connect's REST API, with a placeholder for the name if the
-   * connector is unknown.
-   */
-  public static String path(@Nullable ConnectSample connector) {
-    return ConnectorModel.path(connector == null ? "NAME" : connector.connector());
-  }
-
   /** Describes a connector that has failed, or that has a failed task. */
   public static Diagnosis failure(ConnectSample connector) {
     Commands commands = Commands.UNKNOWN.of(connector);
     return Diagnosis.of(
-        FindingKind.TASK_FAILED,
-        Severity.CRITICAL,
+        Condition.TASK_FAILED,
         NOT_PUBLISHED + ": " + reasonOfFailure(connector),
         commands.request("Read the task's trace", "GET", "/status"),
-        "Fix the cause; a guard violation names the event and the rule",
+        text("Fix the cause; a guard violation names the event and the rule"),
         commands.restart("Restart the connector and its tasks"));
   }
 
@@ -68,19 +59,29 @@ public final class ConnectorRules {
    */
   public static Diagnosis missing(
       @Nullable String name, String worker, @Nullable RelayStatus outbox, Commands commands) {
+    Action create;
+    if (outbox == null) {
+      create =
+          text(
+              "Create the connector again from your copy of "
+                  + OneTableAdvice.PRESET
+                  + "; it continues with the waiting events");
+    } else if (outbox.home().isEmpty()) {
+      create = text("Create the connector again (docs/guides/connectors.md)");
+    } else {
+      create =
+          commands.install(
+              "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --topic-pattern, --preset and --set: ",
+              outbox,
+              name,
+              worker);
+    }
     return Diagnosis.of(
-        FindingKind.CONNECTOR_MISSING,
-        Severity.WARNING,
+        Condition.CONNECTOR_MISSING,
         "Events are not being published: nothing reads the outbox, and Kafka Connect has no connector "
             + (name == null ? "for this database" : "[" + name + "]"),
-        outbox == null
-            ? "Create the connector again from your copy of %s; it continues with the waiting events"
-                .formatted(OneTableAdvice.PRESET)
-            : outbox.home().isEmpty()
-                ? "Create the connector again (docs/guides/connectors.md)"
-                : "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --topic-pattern, --preset and --set: "
-                    + commands.install(outbox, name, worker),
-        "If Strimzi or a pipeline deploys the connector, deploy it there instead");
+        create,
+        text("If Strimzi or a pipeline deploys the connector, deploy it there instead"));
   }
 
   /**
@@ -90,37 +91,35 @@ public final class ConnectorRules {
   public static Optional<Diagnosis> state(Reading<ConnectSample> reading) {
     ConnectSample sample = reading.value().orElse(null);
     if (sample == null) {
-      return OutboxRules.when(
-          reading.hasFailed(),
-          FindingKind.CONNECT_UNREACHABLE,
-          Severity.INFO,
-          "The connector's state is unknown: " + reading.explanation(),
-          "Check the worker, and the URL, login and connector name that the monitor uses");
+      return Diagnosis.of(
+              Condition.CONNECT_UNREACHABLE,
+              "The connector's state is unknown: " + reading.explanation(),
+              "Check the worker, and the configured URL, login and connector name")
+          .when(reading.hasFailed());
     }
-    return OutboxRules.when(
-            sample.state().matches("PAUSED|STOPPED"),
-            FindingKind.CONNECTOR_STOPPED,
-            Severity.WARNING,
+    return Diagnosis.of(
+            Condition.CONNECTOR_STOPPED,
             "Events are not being published: connector [%s] is %s"
                 .formatted(sample.connector(), sample.state()),
             Commands.UNKNOWN
                 .of(sample)
                 .request(
                     "Unless a recovery or maintenance is in progress, resume it", "PUT", "/resume"))
+        .when(sample.state().matches("PAUSED|STOPPED"))
         .or(() -> Optional.of(sample).filter(ConnectSample::hasFailed).map(ConnectorRules::failure))
         .or(() -> unassigned(sample));
   }
 
   /** Diagnoses a connector that no worker runs. Its tasks may still be running. */
   private static Optional<Diagnosis> unassigned(ConnectSample connector) {
-    return OutboxRules.when(
-        connector.state().equals("UNASSIGNED"),
-        FindingKind.CONNECTOR_STOPPED,
-        Severity.WARNING,
-        "Events may not be published: connector [%s] is UNASSIGNED, so no worker runs it"
-            .formatted(connector.connector()),
-        "Start any worker that is down. Otherwise Connect reassigns the connector after scheduled.rebalance.max.delay.ms, five minutes by default",
-        Commands.UNKNOWN.of(connector).restart("If it stays unassigned, restart it"));
+    return Diagnosis.of(
+            Condition.CONNECTOR_STOPPED,
+            "Events may not be published: connector [%s] is UNASSIGNED, so no worker runs it"
+                .formatted(connector.connector()),
+            text(
+                "Start any worker that is down. Otherwise Connect reassigns the connector after scheduled.rebalance.max.delay.ms, five minutes by default"),
+            Commands.UNKNOWN.of(connector).restart("If it stays unassigned, restart it"))
+        .when(connector.state().equals("UNASSIGNED"));
   }
 
   static Optional<Judgement> failed(Situation now) {
@@ -129,12 +128,12 @@ public final class ConnectorRules {
         .flatMap(
             connector -> {
               Diagnosis failure = failure(connector);
-              return now.draft(failure.kind(), failure.severity())
+              return now.draft(failure.kind())
                   .count(
                       "failed_tasks",
                       connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
                   .because(NOT_PUBLISHED, reasonOfFailure(connector))
-                  .doing(failure.actions().toArray(String[]::new));
+                  .doing(failure.advice());
             });
   }
 
@@ -157,7 +156,7 @@ public final class ConnectorRules {
       return Optional.empty();
     }
     Duration ahead = now.history().aheadOfConnect();
-    Judgement.Draft draft = now.draft(FindingKind.GAP, Severity.CRITICAL);
+    Judgement.Draft draft = now.draft(Condition.GAP);
     Optional<Duration> recreated =
         now.history()
             .sinceMadeAnew()
@@ -183,9 +182,9 @@ public final class ConnectorRules {
       return Optional.empty();
     }
     return draft.doing(
-        "Do not drop the slot: it holds the events written since then",
-        "Repair the connector and its offsets with " + now.recover(),
-        WRITE_AGAIN);
+        text("Do not drop the slot: it holds the events written since then"),
+        now.commands().repair("Repair the connector and its offsets with ", now.status()),
+        text(WRITE_AGAIN));
   }
 
   /**
@@ -225,7 +224,7 @@ public final class ConnectorRules {
                     .isPresent())
         .flatMap(
             connector ->
-                now.draft(FindingKind.OFFSET_BEYOND_WAL, Severity.CRITICAL)
+                now.draft(Condition.OFFSET_BEYOND_WAL)
                     .because(
                         connector.capture() == null
                             ? "Events are not being published"
@@ -235,9 +234,11 @@ public final class ConnectorRules {
                                 connector.connector(), since.orElseThrow().isZero() ? "is" : "was"))
                     .doing(
                         now.commands().request("Stop the connector now", "PUT", "/stop"),
-                        "Check that it names the right server, then reset its offset and resume it with "
-                            + now.recover(),
-                        WRITE_AGAIN));
+                        now.commands()
+                            .repair(
+                                "Check that it names the right server, then reset its offset and resume it with ",
+                                now.status()),
+                        text(WRITE_AGAIN)));
   }
 
   /**
@@ -257,7 +258,7 @@ public final class ConnectorRules {
                     .excluding(outbox)
                     .flatMap(
                         setting ->
-                            now.draft(FindingKind.CONNECTOR_SKIPS_OUTBOX, Severity.CRITICAL)
+                            now.draft(Condition.CONNECTOR_SKIPS_OUTBOX)
                                 .because(
                                     "Events of %s.%s are being skipped silently"
                                         .formatted(outbox.watch().schema(), outbox.watch().table()),
@@ -269,11 +270,15 @@ public final class ConnectorRules {
                                             "Stop the connector now, so that the slot keeps new events",
                                             "PUT",
                                             "/stop"),
-                                    "Move the connector to OutboxCdcSource with "
-                                        + now.commands().outboxctl("install"),
-                                    now.keepsRows()
-                                        ? "Check that it then delivers the skipped events, whose rows are still in the table"
-                                        : WRITE_AGAIN))
+                                    now.commands()
+                                        .outboxctl(
+                                            "Move the connector to OutboxCdcSource with ",
+                                            "install",
+                                            ""),
+                                    text(
+                                        now.keepsRows()
+                                            ? "Check that it then delivers the skipped events, whose rows are still in the table"
+                                            : WRITE_AGAIN)))
                     .stream())
         .findFirst();
   }
@@ -283,7 +288,7 @@ public final class ConnectorRules {
         .filter(connector -> !connector.rivals().isEmpty())
         .flatMap(
             connector ->
-                now.draft(FindingKind.SLOT_SHARED, Severity.WARNING)
+                now.draft(Condition.SLOT_SHARED)
                     .count("connectors", connector.rivals().size() + 1L)
                     .because(
                         "Events may go to the wrong topics",

@@ -1,5 +1,7 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,18 +27,17 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
    * own rule, because while no events are written, the missing relay causes no delay.
    */
   static Optional<Diagnosis> noRelay(RelayStatus status) {
-    return OutboxRules.when(
-        status.isPolling() && status.instances().isEmpty(),
-        FindingKind.NO_RELAY,
-        Severity.WARNING,
-        "Events are not being published: no relay is polling the outbox",
-        START_A_RELAY,
-        "A relay that replaces a killed one first waits for that one's lease to expire");
+    return Diagnosis.of(
+            Condition.NO_RELAY,
+            "Events are not being published: no relay is polling the outbox",
+            START_A_RELAY,
+            "A relay that replaces a killed one first waits for that one's lease to expire")
+        .when(status.isPolling() && status.instances().isEmpty());
   }
 
   /** Attributes the delay to a fault of the outbox's slot. */
   Diagnosis behindSlot(Judgement slot) {
-    return late(slot.reason(), slot.actions());
+    return late(slot.reason(), slot.advice());
   }
 
   /** Attributes the delay to the connector, for the given reason. */
@@ -62,8 +63,8 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
           late(
               "they are held (%s)".formatted(status.problemCode()),
               List.of(
-                  "Read why, because a restart does not release them: "
-                      + commands.outboxctl("status", status))));
+                  commands.forOutbox(
+                      "Read why, because a restart does not release them: ", "status", status))));
     } else if (status.isPolling() && commands.connector() == null) {
       return Optional.of(behindPolling(status));
     }
@@ -80,9 +81,11 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
     return late(
         "they may be waiting behind " + (id.isEmpty() ? "a parked event" : "parked event " + id),
         List.of(
-            "First retry or discard the parked events, which a restart does not release: "
-                + commands.outboxctl("parked list", status),
-            "If events still wait after that, read the connector's state in Kafka Connect"));
+            commands.forOutbox(
+                "First retry or discard the parked events, which a restart does not release: ",
+                "parked list",
+                status),
+            text("If events still wait after that, read the connector's state in Kafka Connect")));
   }
 
   /**
@@ -91,21 +94,21 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
    */
   private Diagnosis behindPolling(RelayStatus status) {
     if (status.instances().isEmpty()) {
-      return late("no relay is polling the outbox", List.of(START_A_RELAY));
+      return late("no relay is polling the outbox", Action.texts(START_A_RELAY));
     }
     return late(
         "it is polled by " + String.join(", ", status.instanceNames()),
-        List.of(
+        Action.texts(
             "Check that those instances still run, because a killed one stays listed for a while",
             "Read their logs, and check that the brokers run and accept their topics"));
   }
 
-  private Diagnosis late(String reason, List<String> actions) {
+  private Diagnosis late(String reason, List<Action> actions) {
     return new Diagnosis(
-        FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
+        Condition.OLDEST_UNPUBLISHED_TOO_OLD,
         severity,
         "Events have not been published for up to %s: %s"
-            .formatted(OutboxRules.text(delay), reason),
+            .formatted(OutboxRules.time(delay), reason),
         actions);
   }
 }

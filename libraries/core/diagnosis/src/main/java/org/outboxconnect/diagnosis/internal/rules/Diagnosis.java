@@ -1,24 +1,42 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
- * A problem that a rule has found, with advice for the operator.
+ * A condition that a rule has found, with advice for the operator.
  *
- * @param kind selects the alert and the runbook
- * @param severity how much it matters
  * @param cause the problem's likely cause. The text usually begins with the problem's impact
- * @param actions what to do, in order; commands are in backticks
+ * @param advice what to do, in order
  */
-public record Diagnosis(FindingKind kind, Severity severity, String cause, List<String> actions) {
+public record Diagnosis(Condition kind, Severity severity, String cause, List<Action> advice) {
 
   /** Copies the list. */
   public Diagnosis {
-    actions = List.copyOf(actions);
+    advice = List.copyOf(advice);
   }
 
-  /** Creates a diagnosis with the actions as separate arguments. */
-  public static Diagnosis of(FindingKind kind, Severity severity, String cause, String... actions) {
-    return new Diagnosis(kind, severity, cause, List.of(actions));
+  /** Creates a diagnosis with the usual severity of its condition. */
+  public static Diagnosis of(Condition kind, String cause, Action... advice) {
+    return new Diagnosis(kind, kind.severity(), cause, List.of(advice));
+  }
+
+  /** Creates a diagnosis whose advice is only text. */
+  public static Diagnosis of(Condition kind, String cause, String... advice) {
+    return new Diagnosis(kind, kind.severity(), cause, Action.texts(advice));
+  }
+
+  /** Returns a copy with another severity. */
+  public Diagnosis at(Severity other) {
+    return new Diagnosis(kind, other, cause, advice);
+  }
+
+  Optional<Diagnosis> when(boolean applies) {
+    return applies ? Optional.of(this) : Optional.empty();
+  }
+
+  /** The sentence of each action. */
+  public List<String> actions() {
+    return advice.stream().map(Action::sentence).toList();
   }
 }

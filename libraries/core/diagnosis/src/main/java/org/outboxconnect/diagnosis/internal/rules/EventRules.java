@@ -1,19 +1,20 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
 import static org.outboxconnect.contract.internal.TerminalText.shellWord;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.EVENTS_PARKED;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.EVENTS_QUARANTINED;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.POSSIBLE_GAP;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.PUBLISH_ERRORS;
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.EVENTS_PARKED;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.EVENTS_QUARANTINED;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.POSSIBLE_GAP;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.PUBLISH_ERRORS;
 import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.events;
-import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.text;
-import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.when;
+import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.time;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 
@@ -51,25 +52,26 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
    * ID. It is empty if the outbox's status was read with a database role that may not see event
    * IDs.
    */
-  private List<String> repairs(String id) {
-    String list =
-        "List all parked events with %s. If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself"
-            .formatted(commands.outboxctl("parked list", status));
+  private List<Action> repairs(String id) {
+    Action list =
+        commands.forOutbox(
+            "If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself. List all parked events with ",
+            "parked list",
+            status);
+    String retry = "Otherwise fix the cause, then retry the event: ";
     String discard = "Or discard it, so that it is never published: ";
     if (id.isEmpty()) {
-      return List.of(list, "Otherwise fix the cause, then retry or discard them");
+      return List.of(list, text("Otherwise fix the cause, then retry or discard them"));
     } else if (status.home().isEmpty()) {
       return List.of(
           list,
-          "Otherwise fix the cause, then retry the event: "
-              + commands.outboxctl("parked retry " + shellWord(id), status),
-          discard + commands.outboxctl("parked discard " + shellWord(id), status));
+          commands.forOutbox(retry, "parked retry " + shellWord(id), status),
+          commands.forOutbox(discard, "parked discard " + shellWord(id), status));
     }
     String ids = "'{%s}', ".formatted(id);
     return List.of(
-        "Fix the cause, then retry it as %s: %s"
-            .formatted(housekeeper(), call("outbox_release", ids)),
-        discard + call("outbox_discard", ids));
+        call("Fix the cause, then retry it as " + housekeeper(), "outbox_release", ids),
+        call("Or discard it, so that it is never published", "outbox_discard", ids));
   }
 
   /**
@@ -85,72 +87,71 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     OutboxProblem problem =
         new OutboxProblem(
             Objects.toString(status.problemCode(), ""), Objects.toString(status.problem(), ""));
-    return when(
-        problem.isAboutTopic(),
-        PUBLISH_ERRORS,
-        Severity.WARNING,
-        problem.text().replaceFirst("\\.$", ""),
-        "To deliver them, " + problem.remedy(commands.forRemedy(status)));
-  }
-
-  Optional<Diagnosis> errors() {
-    Duration age = Objects.requireNonNullElse(status.errors().age(), RECENT);
-    return age.compareTo(RECENT) < 0 ? Optional.of(lastError(age)) : Optional.empty();
-  }
-
-  /** Describes the last publish error, which has the given age. */
-  Diagnosis lastError(Duration age) {
     return Diagnosis.of(
-        PUBLISH_ERRORS,
-        Severity.WARNING,
-        "Events may be delayed: the relay failed to publish %s ago (%s)"
-            .formatted(text(age), status.errors().last()),
-        status.isPolling() && status.instances().isEmpty() && commands.connector() == null
-            ? DelayRules.START_A_RELAY
-            : commands.request(
-                "Check the relay's log, and under Connect the task's trace", "GET", "/status"),
-        "Check that the brokers are reachable, and that the topic exists and accepts the relay's records");
+            PUBLISH_ERRORS,
+            new Hinted(problem.text(), "").problem(),
+            "To deliver them, " + problem.remedy(commands.forRemedy(status)))
+        .when(problem.isAboutTopic());
+  }
+
+  private Optional<Diagnosis> errors() {
+    Duration age = Objects.requireNonNullElse(status.errors().age(), RECENT);
+    boolean hasNoRelay =
+        status.isPolling() && status.instances().isEmpty() && commands.connector() == null;
+    return Diagnosis.of(
+            PUBLISH_ERRORS,
+            "Events may be delayed: the relay failed to publish %s ago (%s)"
+                .formatted(time(age), status.errors().last()),
+            hasNoRelay
+                ? text(DelayRules.START_A_RELAY)
+                : commands.request(
+                    "Check the relay's log, and under Connect the task's trace", "GET", "/status"),
+            text(
+                "Check that the brokers are reachable, and that the topic exists and accepts the relay's records"))
+        .when(age.compareTo(RECENT) < 0);
   }
 
   Optional<Diagnosis> quarantined() {
-    return when(
-        status.quarantined() > 0,
-        EVENTS_QUARANTINED,
-        Severity.WARNING,
-        "Consumers are missing %s: OutboxGuard quarantined them as invalid"
-            .formatted(events(status.quarantined())),
-        "With the brokers in OUTBOXCTL_BOOTSTRAP_SERVER, list them with the rules that they violate: "
-            + commands.outboxctl("quarantine list", status),
-        "Fix the writer or the guard's settings, then: "
-            + commands.outboxctl("quarantine retry --all", status),
-        status.home().isEmpty()
-            ? "If consumers cannot accept an event out of order, discard it instead, and write a correcting event"
-            : "If you republish them yourself, acknowledge them as "
-                + housekeeper()
-                + ": "
-                + call("outbox_clear_quarantine", ""));
+    return Diagnosis.of(
+            EVENTS_QUARANTINED,
+            "Consumers are missing %s: OutboxGuard quarantined them as invalid"
+                .formatted(events(status.quarantined())),
+            commands.forOutbox(
+                "With the brokers in OUTBOXCTL_BOOTSTRAP_SERVER, list them with the rules that they violate: ",
+                "quarantine list",
+                status),
+            commands.forOutbox(
+                "Fix the writer or the guard's settings, then: ", "quarantine retry --all", status),
+            call(
+                "If you republish them yourself, acknowledge them as " + housekeeper(),
+                "outbox_clear_quarantine",
+                ""))
+        .when(status.quarantined() > 0);
   }
 
   private Optional<Diagnosis> gap() {
-    return when(
-        status.possibleGap() != null,
-        POSSIBLE_GAP,
-        Severity.CRITICAL,
-        "Events may have been lost: " + status.possibleGap(),
-        status.keepsRows()
-            ? "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself"
-            : "First restore the stored events with " + commands.upgrade(status),
-        "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
-        "Then acknowledge the gap as " + housekeeper() + ": " + call("outbox_clear_gap", ""));
+    return Diagnosis.of(
+            POSSIBLE_GAP,
+            "Events may have been lost: " + status.possibleGap(),
+            status.keepsRows()
+                ? text(
+                    "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself")
+                : commands.upgrade("First restore the stored events with ", status),
+            text(
+                "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)"),
+            call("Then acknowledge the gap as " + housekeeper(), "outbox_clear_gap", ""))
+        .when(status.possibleGap() != null);
   }
 
   private String housekeeper() {
     return "a member of outbox_housekeeper" + status.roleSuffix();
   }
 
-  /** Formats a call of an SQL function whose last argument is the outbox. */
-  private String call(String function, String arguments) {
-    return "`SELECT %s.%s(%s'%s')`"
-        .formatted(status.home(), function, arguments, status.table().replace("'", "''"));
+  /** Creates a call of an SQL function whose last argument is the outbox. */
+  private Action call(String purpose, String function, String arguments) {
+    String table = status.table().replace("'", "''");
+    return new Action.Sql(
+        purpose + ": ",
+        "SELECT %s.%s(%s'%s')".formatted(status.home(), function, arguments, table));
   }
 }

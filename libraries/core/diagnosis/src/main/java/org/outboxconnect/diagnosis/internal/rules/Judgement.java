@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param evidence the measurements that support the verdict
  * @param cause the likely cause, as a sentence. The sentence may begin with the problem's impact on
  *     the events, in the form "impact: reason"
- * @param actions the steps that the operator should take, in order. There are at least three if the
+ * @param advice the steps that the operator should take, in order. There are at least three if the
  *     severity is {@link Severity#WARNING} or higher
  * @param kind the kind of finding, which selects the alert and the runbook; null if the slot is
  *     healthy
@@ -29,8 +29,8 @@ public record Judgement(
     Severity severity,
     List<Evidence> evidence,
     String cause,
-    List<String> actions,
-    @Nullable FindingKind kind,
+    List<Action> advice,
+    @Nullable Condition kind,
     String reason) {
 
   private static final int ACTIONS = 3;
@@ -48,11 +48,11 @@ public record Judgement(
     requireNonNull(verdict, "verdict");
     requireNonNull(cause, "cause");
     evidence = List.copyOf(evidence);
-    actions = List.copyOf(actions);
-    if (severity.compareTo(Severity.WARNING) >= 0 && actions.size() < ACTIONS) {
+    advice = List.copyOf(advice);
+    if (severity.compareTo(Severity.WARNING) >= 0 && advice.size() < ACTIONS) {
       throw new IllegalArgumentException(
           "Expected %d actions for verdict %s, found %d"
-              .formatted(ACTIONS, verdict, actions.size()));
+              .formatted(ACTIONS, verdict, advice.size()));
     }
   }
 
@@ -60,10 +60,19 @@ public record Judgement(
   public Optional<Diagnosis> diagnosis() {
     return kind == null || severity == Severity.OK
         ? Optional.empty()
-        : Optional.of(new Diagnosis(kind, severity, cause, actions));
+        : Optional.of(new Diagnosis(kind, severity, cause, advice));
   }
 
-  static Draft of(FindingKind kind, Severity severity) {
+  /** The sentence of each action. */
+  public List<String> actions() {
+    return advice.stream().map(Action::sentence).toList();
+  }
+
+  static Draft of(Condition kind) {
+    return of(kind, kind.severity());
+  }
+
+  static Draft of(Condition kind, Severity severity) {
     return new Draft(kind.verdict(), kind, severity);
   }
 
@@ -72,25 +81,28 @@ public record Judgement(
   }
 
   Judgement raisedTo(Severity floor) {
-    return new Judgement(verdict, severity.atLeast(floor), evidence, cause, actions, kind, reason);
+    return new Judgement(verdict, severity.atLeast(floor), evidence, cause, advice, kind, reason);
   }
 
-  Judgement offering(String action) {
-    List<String> all = Stream.concat(actions.stream(), Stream.of(action)).toList();
-    return new Judgement(verdict, severity, evidence, cause, all, kind, reason);
+  Judgement offering(Action action) {
+    return advising(Stream.concat(advice.stream(), Stream.of(action)).toList());
+  }
+
+  Judgement advising(List<Action> other) {
+    return new Judgement(verdict, severity, evidence, cause, other, kind, reason);
   }
 
   /** Builds a judgement. A measurement that is null is left out of the evidence. */
   static final class Draft {
 
     private final Verdict verdict;
-    private final @Nullable FindingKind kind;
+    private final @Nullable Condition kind;
     private final Severity severity;
     private final List<Evidence> evidence = new ArrayList<>();
     private String cause = "";
     private String reason = "";
 
-    private Draft(Verdict verdict, @Nullable FindingKind kind, Severity severity) {
+    private Draft(Verdict verdict, @Nullable Condition kind, Severity severity) {
       this.kind = kind;
       this.verdict = verdict;
       this.severity = severity;
@@ -128,13 +140,17 @@ public record Judgement(
       return this;
     }
 
-    /**
-     * Builds the judgement with these recommended actions. The result is never empty. It is an
-     * {@code Optional} only because that is the return type of the rules that call this method.
-     */
-    Optional<Judgement> doing(String... actions) {
-      return Optional.of(
-          new Judgement(verdict, severity, evidence, cause, List.of(actions), kind, reason));
+    /** Builds the judgement. The result is never empty, but has the type that the rules return. */
+    Optional<Judgement> doing(List<Action> advice) {
+      return Optional.of(new Judgement(verdict, severity, evidence, cause, advice, kind, reason));
+    }
+
+    Optional<Judgement> doing(Action... advice) {
+      return doing(List.of(advice));
+    }
+
+    Optional<Judgement> doing(String... advice) {
+      return doing(Action.texts(advice));
     }
   }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -30,30 +32,34 @@ final class NonSlotWalRules {
     Duration failing = history.archiverFailing();
     boolean excess = Situation.reached(history.unexplainedWal(), limits.trendWindow());
     if (!failing.isZero() && (excess || Situation.reached(failing, limits.trendWindow()))) {
-      return draft(sample, FindingKind.ARCHIVER_FAILING, Severity.WARNING)
+      return draft(sample, Condition.ARCHIVER_FAILING, Severity.WARNING)
           .seconds("archiver_failing", failing)
           .seconds(
               "since_archived",
               sample.around().archiver().value().map(Archiver::sinceArchived).orElse(null))
           .because("WAL is accumulating, and no slot is the cause", "the archiver is failing")
           .doing(
-              "Read the error of archive_command or archive_library in PostgreSQL's log",
-              "Fix the archive's free space, address or permissions",
-              "Check that it recovers: `SELECT last_archived_time, last_failed_time FROM pg_stat_archiver`");
+              text("Read the error of archive_command or archive_library in PostgreSQL's log"),
+              text("Fix the archive's free space, address or permissions"),
+              new Action.Sql(
+                  "Check that it recovers: ",
+                  "SELECT last_archived_time, last_failed_time FROM pg_stat_archiver"));
     }
     if (!excess) {
       return Optional.empty();
     }
-    return draft(sample, FindingKind.WAL_UNEXPLAINED, Severity.INFO)
+    return draft(sample, Condition.WAL_UNEXPLAINED, Severity.INFO)
         .because(
             "WAL is accumulating, and no slot is the cause",
             "the WAL directory is far larger than slots and settings explain")
         .doing(
-            "Check that checkpoints complete, and whether a backup or the WAL summarizer retains WAL",
-            "Look for files that are not WAL segments: `SELECT * FROM pg_ls_waldir()`");
+            text(
+                "Check that checkpoints complete, and whether a backup or the WAL summarizer retains WAL"),
+            new Action.Sql(
+                "Look for files that are not WAL segments: ", "SELECT * FROM pg_ls_waldir()"));
   }
 
-  private static Judgement.Draft draft(ServerSample sample, FindingKind kind, Severity severity) {
+  private static Judgement.Draft draft(ServerSample sample, Condition kind, Severity severity) {
     return Judgement.of(kind, severity)
         .bytes(
             "wal_directory",

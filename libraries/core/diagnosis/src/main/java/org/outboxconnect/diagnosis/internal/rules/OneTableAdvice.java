@@ -1,6 +1,8 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
-import java.util.ArrayList;
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+import static org.outboxconnect.diagnosis.internal.rules.Action.texts;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,6 +32,7 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
   private static final String DEBEZIUM_PRESET = "connector-configs/outbox-one-table-debezium.json";
   private static final String GUIDE = "docs/guides/one-table.md";
 
+  private static final String REPAIR_GUIDE = GUIDE + "#repair-the-setup";
   private static final String WRITE_AGAIN =
       "Write the missing events again, from your service's data or from the table's RETAINED rows";
 
@@ -44,97 +47,83 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
    * judgement is what one of the monitor's rules has concluded about a slot.
    */
   Judgement applyTo(Judgement judgement) {
-    List<String> actions =
-        replacement(judgement.kind())
-            .orElseGet(() -> judgement.actions().stream().map(OneTableAdvice::reworded).toList());
-    return new Judgement(
-        judgement.verdict(),
-        judgement.severity(),
-        judgement.evidence(),
-        judgement.cause(),
-        actions,
-        judgement.kind(),
-        judgement.reason());
+    return replacement(judgement.kind()).map(judgement::advising).orElse(judgement);
   }
 
   /** Diagnoses the period whose events may be missing. */
   Diagnosis possibleGap(PossibleGap gap) {
     return Diagnosis.of(
-        FindingKind.POSSIBLE_GAP,
-        Severity.CRITICAL,
+        Condition.POSSIBLE_GAP,
         "Events may have been lost: the slot may have missed events that were committed "
             + gap.period(),
-        "Compare the topics with your service's data for that period (%s#a-possible-gap)"
-            .formatted(GUIDE),
-        WRITE_AGAIN,
+        text(
+            "Compare the topics with your service's data for that period (%s#a-possible-gap)"
+                .formatted(GUIDE)),
+        text(WRITE_AGAIN),
         acknowledge(gap));
   }
 
   /** The action that sends the rows that stayed. */
-  String sendRows() {
-    return "To deliver them, run %s (%s#rows-that-stay)".formatted(repairs(), GUIDE);
+  Action sendRows() {
+    return command("To deliver them, run ", outboxes.get(0)).see(GUIDE + "#rows-that-stay");
   }
 
-  /** The action that restores the slot and the publication. */
-  String repair() {
-    return "Repair the setup, which also sends the rows that stayed: %s (%s#repair-the-setup)"
-        .formatted(repairs(), GUIDE);
+  /** The action that restores the slot and the publication of one table. */
+  Action repair(OutboxSample outbox) {
+    return command("Repair the setup, which also sends the rows that stayed: ", outbox)
+        .see(REPAIR_GUIDE);
   }
 
   /** The action that lets a count of the rows that stayed skip the RETAINED rows. */
-  String index() {
+  Action index() {
     OutboxWatch watch = outboxes.get(0).watch();
-    return "If it is large, index those rows: `CREATE INDEX CONCURRENTLY ON %s (created_at) WHERE %s`"
-        .formatted(sqlName(watch.schema(), watch.table()), OneTable.STAYED);
+    return new Action.Sql(
+        "If it is large, index those rows: ",
+        "CREATE INDEX CONCURRENTLY ON %s (created_at) WHERE %s"
+            .formatted(sqlName(watch.schema(), watch.table()), OneTable.STAYED));
   }
 
   /** Diagnoses outbox tables that no publication lists, and whose slot is unknown. */
   static Diagnosis unpublished(List<StandaloneTable> tables) {
     return Diagnosis.of(
-        FindingKind.PUBLICATION_WRONG,
-        Severity.CRITICAL,
-        "Events are not being published: no publication lists "
-            + tables.stream()
-                .map(table -> table.schema() + "." + table.table())
-                .collect(Collectors.joining(", ")),
+        Condition.PUBLICATION_WRONG,
+        "Events are not being published: no publication lists " + StandaloneTable.names(tables),
         "For each table, run %s with the names of its publication and its slot (%s#repair-the-setup)"
             .formatted(OneTable.REPAIR, GUIDE),
         NOT_AN_OUTBOX);
   }
 
   /** The actions for a connector whose publication has no table, if no table is known either. */
-  static String[] forEmptyPublication(String slot, String publication, Commands commands) {
-    return new String[] {
-      "Keep the slot, which may still have undelivered events",
-      "Put the outbox's name in place of TABLE, and run %s (%s#repair-the-setup)"
-          .formatted(repair(commands, "TABLE", publication, slot), GUIDE),
-      "If the outbox is no longer used, remove its setup (%s#remove-the-setup)".formatted(GUIDE)
-    };
+  static List<Action> forEmptyPublication(String slot, String publication, Commands commands) {
+    String before = "Put the outbox's name in place of TABLE, and run ";
+    return List.of(
+        text("Keep the slot, which may still have undelivered events"),
+        command(before, commands, "TABLE", publication, slot).see(REPAIR_GUIDE),
+        text("If the outbox is no longer used, remove its setup (" + GUIDE + "#remove-the-setup)"));
   }
 
-  private Optional<List<String>> replacement(@Nullable FindingKind kind) {
+  private Optional<List<Action>> replacement(@Nullable Condition kind) {
     if (kind == null) {
       return Optional.empty();
     }
-    String stop = commands.request("Stop the connector", "PUT", "/stop");
     String lost =
         "The events that waited in the slot are lost, unless they are RETAINED rows. "
             + WRITE_AGAIN;
+    List<Action> reset = offsetReset("After the repair, ");
     return Optional.ofNullable(
         switch (kind) {
           case SLOT_LOST ->
-              withOffsetReset(
-                  "After the repair, ",
-                  repair(),
+              join(
+                  repairs(),
+                  reset,
                   lost,
                   ACKNOWLEDGE_LATER,
                   "Find out why the slot was not read, and raise the limit that invalidated it, such as max_slot_wal_keep_size");
-          case SLOT_MISSING ->
-              withOffsetReset("After the repair, ", repair(), lost, ACKNOWLEDGE_LATER);
+          case SLOT_MISSING -> join(repairs(), reset, lost, ACKNOWLEDGE_LATER);
           case GAP ->
-              withOffsetReset(
-                  "If its task fails because its offset is no longer available, ",
-                  "Do not drop the slot: it holds the events written since then",
+              join(
+                  texts("Do not drop the slot: it holds the events written since then"),
+                  offsetReset("If its task fails because its offset is no longer available, "),
                   startsAtSlot()
                       ? "Let the connector run. It continues at the slot, and the finding possible_gap then names the period"
                       : "Compare the topics with your service's data",
@@ -142,22 +131,24 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
                   ACKNOWLEDGE_LATER);
           case OFFSET_BEYOND_WAL ->
               List.of(
-                  stop,
-                  "Check that it names the right server, then delete its offsets and resume it",
-                  WRITE_AGAIN);
+                  commands.request("Stop the connector", "PUT", "/stop"),
+                  text(
+                      "Check that it names the right server, then delete its offsets and resume it"),
+                  text(WRITE_AGAIN));
           case PUBLICATION_WRONG ->
-              List.of(
-                  repair(),
+              join(
+                  repairs(),
+                  List.of(),
                   "Events of a writer before 0.9.0, or of your own SQL, did not stay as rows. "
                       + WRITE_AGAIN,
                   NOT_AN_OUTBOX);
           case CONNECTOR_SKIPS_OUTBOX ->
-              List.of(
+              texts(
                   "Correct that setting now, as in " + (startsAtSlot() ? PRESET : DEBEZIUM_PRESET),
                   "Check that the connector runs with it",
                   WRITE_AGAIN);
           case IDLE_PINNED ->
-              List.of(
+              texts(
                   startsAtSlot()
                       ? "Check that the connector's task is running"
                       : "With Debezium's own class, set heartbeat.interval.ms and heartbeat.action.query as in "
@@ -168,23 +159,23 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
         });
   }
 
+  private static List<Action> join(List<Action> first, List<Action> second, String... rest) {
+    return Stream.of(first, second, texts(rest)).flatMap(List::stream).toList();
+  }
+
   /**
-   * Inserts, after the first action, the step that only Debezium's own class needs. That class
-   * resumes at its stored offset, which a new slot does not have.
+   * Returns the step that only Debezium's own class needs. That class resumes at its stored offset,
+   * which a new slot does not have.
    */
-  private List<String> withOffsetReset(String when, String... actions) {
-    List<String> all = new ArrayList<>(List.of(actions));
+  private List<Action> offsetReset(String when) {
     ConnectSample connector = commands.connector();
-    if (!startsAtSlot()) {
-      all.add(
-          1,
-          (connector == null || connector.capture() == null
-                  ? "This step is only for a connector with Debezium's own class, PostgresConnector. "
-                  : "")
-              + when
-              + "stop the connector, delete its offsets, and resume it (docs/runbooks/OutboxSlotLost.md#in-the-one-table-setup)");
-    }
-    return all;
+    String caveat =
+        connector == null || connector.capture() == null
+            ? "This step is only for a connector with Debezium's own class, PostgresConnector. "
+            : "";
+    String step =
+        "stop the connector, delete its offsets, and resume it (docs/runbooks/OutboxSlotLost.md#in-the-one-table-setup)";
+    return startsAtSlot() ? List.of() : texts(caveat + when + step);
   }
 
   private boolean startsAtSlot() {
@@ -192,34 +183,32 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
     return connector != null && connector.startsAtSlot();
   }
 
-  private String acknowledge(PossibleGap gap) {
-    return "Then acknowledge the gap: "
-        + commands.psql(
-            String.join(
-                "; ",
-                setting("publication_name", publicationOf(outboxes.get(0))),
-                setting("gap_until", gap.until().toString())),
-            OneTable.ACKNOWLEDGE);
+  private Action acknowledge(PossibleGap gap) {
+    return commands.psql(
+        "Then acknowledge the gap: ",
+        String.join(
+            "; ",
+            setting("publication_name", publicationOf(outboxes.get(0))),
+            setting("gap_until", gap.until().toString())),
+        OneTable.ACKNOWLEDGE);
   }
 
-  /** Formats one command for each table. If only some are unpublished, the others are omitted. */
-  private String repairs() {
+  /** Returns one repair for each table. If only some are unpublished, the others are omitted. */
+  private List<Action> repairs() {
     List<OutboxSample> unpublished =
         outboxes.stream().filter(each -> SlotRules.publicationFault(each).isPresent()).toList();
-    return (unpublished.isEmpty() ? outboxes : unpublished)
-        .stream()
-            .map(
-                outbox ->
-                    repair(
-                        commands,
-                        sqlName(outbox.watch().schema(), outbox.watch().table()),
-                        publicationOf(outbox),
-                        outbox.slots().get(0)))
-            .collect(Collectors.joining(" and "));
+    return (unpublished.isEmpty() ? outboxes : unpublished).stream().map(this::repair).toList();
   }
 
-  private static String repair(Commands commands, String table, String publication, String slot) {
+  private Action.Command command(String before, OutboxSample outbox) {
+    String table = sqlName(outbox.watch().schema(), outbox.watch().table());
+    return command(before, commands, table, publicationOf(outbox), outbox.slots().get(0));
+  }
+
+  private static Action.Command command(
+      String before, Commands commands, String table, String publication, String slot) {
     return commands.psql(
+        before,
         String.join(
             "; ",
             setting("table_name", table),
@@ -243,14 +232,5 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
             name ->
                 name.matches("[a-z_][a-z0-9_]*") ? name : '"' + name.replace("\"", "\"\"") + '"')
         .collect(Collectors.joining("."));
-  }
-
-  private static String reworded(String action) {
-    return switch (action) {
-      case SlotRules.DROP_WARNING ->
-          "Dropping the slot loses every event that it has not delivered, except RETAINED rows";
-      case ProgressRules.CREATE_SLOTS_FIRST -> "Create the slot before the first write";
-      default -> action;
-    };
   }
 }

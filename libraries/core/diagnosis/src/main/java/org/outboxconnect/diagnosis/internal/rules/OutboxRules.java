@@ -1,8 +1,9 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.FALLBACK_ROWS;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.NEEDS_REPAIR;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.STATUS_UNKNOWN;
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.FALLBACK_ROWS;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.NEEDS_REPAIR;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.STATUS_UNKNOWN;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -76,48 +78,6 @@ public record OutboxRules(
     }
     all.sort(Comparator.comparing(Diagnosis::severity).reversed());
     return all;
-  }
-
-  /**
-   * Returns the outbox's most severe diagnosis. For a healthy outbox, the summary instead says how
-   * long its events have been waiting.
-   */
-  public Lateness summary() {
-    return summarize(diagnoses());
-  }
-
-  /**
-   * Returns the summary to show while {@code outbox_status} is unreadable. If the last known status
-   * had diagnoses, the most severe one is still shown. If it had none, the summary says that the
-   * state is unknown.
-   */
-  public Lateness outdatedSummary() {
-    return diagnoses().isEmpty()
-        ? new Lateness(
-            Severity.INFO,
-            "Cannot tell whether events are waiting: outbox_status is unreadable",
-            List.of())
-        : summary();
-  }
-
-  /**
-   * Returns the first of the given diagnoses as the summary. If the list is empty, the summary says
-   * how long the outbox's events have been waiting.
-   */
-  public Lateness summarize(List<Diagnosis> diagnoses) {
-    Duration oldest = Objects.requireNonNullElse(oldest(), Duration.ZERO);
-    String healthy =
-        oldest.isZero()
-            ? "No event is waiting"
-            : "No undelivered event is older than " + text(oldest);
-    if (outbox.isOneTable() && outbox.kept().isEmpty()) {
-      healthy +=
-          " in the slot. Rows that stayed are not counted: " + outbox.waiting().explanation();
-    }
-    return diagnoses.stream()
-        .findFirst()
-        .map(worst -> new Lateness(worst.severity(), worst.cause(), worst.actions()))
-        .orElse(new Lateness(Severity.OK, healthy, List.of()));
   }
 
   private OneTableAdvice oneTable() {
@@ -193,7 +153,7 @@ public record OutboxRules(
    * synchronizes still delivers, and the table replaces a broken slot if the outbox keeps its rows.
    */
   private boolean canDelay(Judgement slot) {
-    return slot.kind() != FindingKind.SLOT_ORPHANED && !(outbox.keepsRows() && isBroken(slot));
+    return slot.kind() != Condition.SLOT_ORPHANED && !(outbox.keepsRows() && isBroken(slot));
   }
 
   private static boolean isBroken(Judgement slot) {
@@ -209,42 +169,39 @@ public record OutboxRules(
       return Optional.of(
           Diagnosis.of(
               STATUS_UNKNOWN,
-              Severity.INFO,
               cannotTell + "no connector is connected to the slot",
               "Unless the connector is restarting, start or resume it"));
     } else if (outbox.isOneTable() && estimate == null) {
       return Optional.of(
           Diagnosis.of(
               STATUS_UNKNOWN,
-              Severity.INFO,
               cannotTell + "the slot or the table is missing",
-              "Check that the table exists",
-              oneTable().repair()));
+              text("Check that the table exists"),
+              oneTable().repair(outbox)));
     } else if (outbox.isOneTable()) {
-      return when(
-          outbox.waiting().hasFailed(),
-          STATUS_UNKNOWN,
-          Severity.INFO,
-          "Cannot tell whether rows have stayed: the table is unreadable (%s)"
-              .formatted(outbox.waiting().explanation()),
-          "Check the table's locks",
-          oneTable().index());
+      return Diagnosis.of(
+              STATUS_UNKNOWN,
+              "Cannot tell whether rows have stayed: the table is unreadable (%s)"
+                  .formatted(outbox.waiting().explanation()),
+              text("Check the table's locks"),
+              oneTable().index())
+          .when(outbox.waiting().hasFailed());
     }
     if (estimate == null && outbox.waiting().hasFailed()) {
       return Optional.of(
           Diagnosis.of(
-              STATUS_UNKNOWN,
-              Severity.WARNING,
-              cannotTell + "the table is unreadable (%s)".formatted(outbox.waiting().explanation()),
-              "Check the table's name and locks, and grant the monitor's login role "
-                  + Installations.role("monitor")));
+                  STATUS_UNKNOWN,
+                  cannotTell
+                      + "the table is unreadable (%s)".formatted(outbox.waiting().explanation()),
+                  "Check the table's name and locks, and grant the monitor's login role "
+                      + Installations.role("monitor"))
+              .at(Severity.WARNING));
     }
     return estimate != null && disconnected().isEmpty()
         ? Optional.empty()
         : Optional.of(
             Diagnosis.of(
                 STATUS_UNKNOWN,
-                Severity.INFO,
                 cannotTell
                     + "no connector has written heartbeats to outbox_heartbeat"
                     + (disconnected().isEmpty() ? "" : ", and none is connected to the slot"),
@@ -254,13 +211,13 @@ public record OutboxRules(
 
   /** Diagnoses the rows that stayed in a one-table setup, which no relay sends by itself. */
   private Optional<Diagnosis> stayed(WaitingRows rows) {
-    return when(
-        rows.count() > 0,
-        FALLBACK_ROWS,
-        new Delay(rows.oldest(), false).severity(limits).atLeast(Severity.WARNING),
-        "Not published for up to %s: %s stayed in the table because no working slot existed"
-            .formatted(text(rows.oldest()), events(rows.count())),
-        oneTable().sendRows());
+    return Diagnosis.of(
+            FALLBACK_ROWS,
+            "Not published for up to %s: %s stayed in the table because no working slot existed"
+                .formatted(time(rows.oldest()), events(rows.count())),
+            oneTable().sendRows())
+        .at(new Delay(rows.oldest(), false).severity(limits).atLeast(Severity.WARNING))
+        .when(rows.count() > 0);
   }
 
   /** Diagnoses a table that grows beside an old snapshot. A short one is normal, as in a backup. */
@@ -272,25 +229,30 @@ public record OutboxRules(
     Duration age = blocker.transaction().age();
     return Optional.of(
         Diagnosis.of(
-            FindingKind.VACUUM_BLOCKED,
-            Situation.reached(age, limits.transactionWarning()) ? Severity.WARNING : Severity.INFO,
-            "The table grows with every event: vacuum has to keep %d dead rows for the transaction of %s, which has been open for %s"
-                .formatted(
-                    table.deadRows(), OldestTransaction.named(blocker.transaction()), text(age)),
-            blocker.process() == null
-                ? "Have its coordinator commit it or roll it back"
-                : "Let that transaction end, or run `SELECT pg_terminate_backend(%d)`"
-                    .formatted(blocker.process())));
+                Condition.VACUUM_BLOCKED,
+                "The table grows with every event: vacuum has to keep %d dead rows for the transaction of %s, which has been open for %s"
+                    .formatted(
+                        table.deadRows(),
+                        OldestTransaction.named(blocker.transaction()),
+                        time(age)),
+                blocker.process() == null
+                    ? text("Have its coordinator commit it or roll it back")
+                    : new Action.Sql(
+                        "Let that transaction end, or run ",
+                        "SELECT pg_terminate_backend(" + blocker.process() + ")"))
+            .at(
+                Situation.reached(age, limits.transactionWarning())
+                    ? Severity.WARNING
+                    : Severity.INFO));
   }
 
   /** Diagnoses a CDC outbox before V37. Polling works on such a schema, so it is not reported. */
   private Optional<Diagnosis> outdated(RelayStatus status) {
-    return when(
-        !status.keepsRows() && !outbox.slots().isEmpty(),
-        FindingKind.SCHEMA_OUTDATED,
-        Severity.WARNING,
-        "The loss of the slot can lose events, and this release's connector cannot start: the schema is older than V37",
-        "Upgrade it with " + commands.upgrade(status));
+    return Diagnosis.of(
+            Condition.SCHEMA_OUTDATED,
+            "The loss of the slot can lose events, and this release's connector cannot start: the schema is older than V37",
+            commands.upgrade("Upgrade it with ", status))
+        .when(!status.keepsRows() && !outbox.slots().isEmpty());
   }
 
   private static @Nullable OutboxProblem problemOf(RelayStatus status) {
@@ -316,16 +278,17 @@ public record OutboxRules(
         slots.stream().flatMap(slot -> slot.judgements().stream()).anyMatch(OutboxRules::isBroken);
     boolean isWarning =
         status.readsTable() || List.of("relay_switching", "relay_unknown").contains(problem.code());
-    return when(
-        !(problem.needsRecovery() && (maybePolled || reportedForSlot)),
-        NEEDS_REPAIR,
-        isWarning ? Severity.WARNING : Severity.CRITICAL,
-        problem.text().replaceFirst("\\.$", ""),
-        status.hasSlotProblem() && !status.keepsRows()
-            ? "To repair it, run " + commands.upgrade(status)
-            : "To repair it, " + problem.remedy(commands.forRemedy(status)),
-        "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
-            .formatted(status.home()));
+    return Diagnosis.of(
+            NEEDS_REPAIR,
+            new Hinted(problem.text(), "").problem(),
+            status.hasSlotProblem() && !status.keepsRows()
+                ? commands.upgrade("To repair it, run ", status)
+                : text("To repair it, " + problem.remedy(commands.forRemedy(status))),
+            new Action.Sql(
+                "Then check: ",
+                "SELECT outbox_table, problem FROM " + status.home() + ".outbox_status"))
+        .at(isWarning ? Severity.WARNING : Severity.CRITICAL)
+        .when(!(problem.needsRecovery() && (maybePolled || reportedForSlot)));
   }
 
   static String events(long count, boolean estimated) {
@@ -336,12 +299,7 @@ public record OutboxRules(
     return count + (count == 1 ? " event" : " events");
   }
 
-  static String text(Duration time) {
+  public static String time(Duration time) {
     return time.toMinutes() < 2 ? Math.max(1, time.toSeconds()) + " s" : time.toMinutes() + " min";
-  }
-
-  static Optional<Diagnosis> when(
-      boolean applies, FindingKind kind, Severity severity, String cause, String... actions) {
-    return applies ? Optional.of(Diagnosis.of(kind, severity, cause, actions)) : Optional.empty();
   }
 }

@@ -1,8 +1,10 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
@@ -12,9 +14,6 @@ import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
  * also gives the verdicts for a healthy slot.
  */
 final class ProgressRules {
-
-  static final String CREATE_SLOTS_FIRST =
-      "Create slots with schema/admin/3_slot.sql before the first write";
 
   static final String END_TRANSACTION =
       "Let it commit or roll back; a prepared transaction needs COMMIT PREPARED or ROLLBACK PREPARED";
@@ -37,16 +36,18 @@ final class ProgressRules {
       return Optional.empty();
     }
     return now.draft(
-            FindingKind.GIANT_TRANSACTION,
+            Condition.GIANT_TRANSACTION,
             reached(spilling, now.limits().giantWarning()) ? Severity.WARNING : Severity.INFO)
         .bytes("spilled", now.distances().spilled())
         .seconds("spilling", spilling)
         .because(
             "Events may be delayed", "logical decoding is spilling one large transaction to disk")
         .doing(
-            "Find it: `SELECT pid, datname, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start`",
-            "Check the free space for pg_replslot in the data directory",
-            "Split such jobs, or raise logical_decoding_work_mem");
+            new Action.Sql(
+                "Find it: ",
+                "SELECT pid, datname, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start"),
+            text("Check the free space for pg_replslot in the data directory"),
+            text("Split such jobs, or raise logical_decoding_work_mem"));
   }
 
   /**
@@ -62,13 +63,18 @@ final class ProgressRules {
                     && reached(now.history().confirmedFlat(), now.limits().confirmFlat()))
         .flatMap(
             oldest ->
-                now.draft(FindingKind.TRANSACTION_PINNED, Severity.WARNING)
+                now.draft(Condition.TRANSACTION_PINNED)
                     .seconds("transaction_age", oldest.age())
                     .because(
                         "The connector cannot start",
                         "the creation of its slot waits for the transaction of %s"
                             .formatted(OldestTransaction.named(oldest)))
-                    .doing(END_TRANSACTION, TERMINATE, CREATE_SLOTS_FIRST));
+                    .doing(
+                        END_TRANSACTION,
+                        TERMINATE,
+                        now.isOneTable()
+                            ? "Create the slot before the first write"
+                            : "Create slots with schema/admin/3_slot.sql before the first write"));
   }
 
   /**
@@ -86,7 +92,7 @@ final class ProgressRules {
       return Optional.empty();
     }
     Judgement.Draft draft =
-        now.draft(FindingKind.TRANSACTION_PINNED, Severity.WARNING)
+        now.draft(Condition.TRANSACTION_PINNED)
             .bytes("pinned", now.distances().pinned())
             .seconds("restart_flat", flat);
     Oldest oldest = OldestTransaction.of(now.server().around()).orElse(null);
@@ -112,9 +118,12 @@ final class ProgressRules {
               "WAL is accumulating",
               "a write transaction that the monitor has no privilege to see is still open")
           .doing(
-              "As a superuser, find it: `SELECT pid, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start`",
-              END_TRANSACTION,
-              "Grant pg_monitor to the monitor's login role, so that it can identify such transactions");
+              new Action.Sql(
+                  "As a superuser, find it: ",
+                  "SELECT pid, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start"),
+              text(END_TRANSACTION),
+              text(
+                  "Grant pg_monitor to the monitor's login role, so that it can identify such transactions"));
     }
     return Optional.empty();
   }
@@ -133,7 +142,7 @@ final class ProgressRules {
         || !now.waiting().map(Duration::isZero).orElse(true)) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.IDLE_PINNED, Severity.INFO)
+    return now.draft(Condition.IDLE_PINNED)
         .seconds("unconfirmed", now.history().unconfirmed())
         .because(
             "WAL is accumulating",
@@ -162,7 +171,7 @@ final class ProgressRules {
     }
     Judgement.Draft draft =
         now.draft(
-                FindingKind.LAGGING,
+                Condition.LAGGING,
                 now.isUnreserved() ? Severity.CRITICAL : growing ? Severity.WARNING : Severity.INFO)
             .seconds("confirmed_flat", now.history().confirmedFlat());
     String effect =
@@ -194,9 +203,9 @@ final class ProgressRules {
       return now.healthy(Verdict.CATCHING_UP, "The %s is catching up".formatted(now.reader()));
     }
     if (now.history().looks() < 2 && now.retains(now.segmentBytes())) {
-      return now.draft(FindingKind.STATUS_UNKNOWN, Severity.INFO)
+      return now.draft(Condition.STATUS_UNKNOWN)
           .because("Cannot tell whether the slot advances until the next poll")
-          .doing();
+          .doing(List.of());
     }
     if (now.slot().isSyncedCopy()) {
       return now.healthy(

@@ -27,7 +27,7 @@ public final class ReleasedEvents {
    * poll. Call this method once for each poll of an outbox.
    */
   public List<Diagnosis> without(OutboxSample outbox, List<Diagnosis> diagnoses) {
-    Predicate<Diagnosis> late = each -> each.kind() == FindingKind.OLDEST_UNPUBLISHED_TOO_OLD;
+    Predicate<Diagnosis> late = each -> each.kind() == Condition.OLDEST_UNPUBLISHED_TOO_OLD;
     long parked = outbox.progress().map(status -> status.parked().count()).orElse(0L);
     Long before =
         parkedWhileOnTime.put(outbox.watch(), diagnoses.stream().anyMatch(late) ? 0 : parked);

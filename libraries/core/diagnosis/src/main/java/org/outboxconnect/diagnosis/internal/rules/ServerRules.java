@@ -1,10 +1,10 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
 import static org.outboxconnect.contract.internal.TerminalText.shellWord;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.DEAD_LETTERS;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.SERVER_UNREACHABLE;
-import static org.outboxconnect.diagnosis.internal.rules.FindingKind.STATUS_UNKNOWN;
-import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.when;
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.DEAD_LETTERS;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.SERVER_UNREACHABLE;
+import static org.outboxconnect.diagnosis.internal.rules.Condition.STATUS_UNKNOWN;
 
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +15,9 @@ import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
+import org.outboxconnect.diagnosis.internal.sample.StandaloneTable;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
+import org.outboxconnect.diagnosis.internal.status.Human;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 
 /**
@@ -25,22 +27,12 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
  */
 public final class ServerRules {
 
-  private static final String CANNOT_TELL = "Cannot tell whether events are waiting: ";
-
   private ServerRules() {}
 
   /**
-   * Diagnoses a server whose polls fail.
+   * Diagnoses a server whose polls fail, with advice that depends on its setup.
    *
    * @param since the time since the last successful poll; null if there was none
-   */
-  public static Diagnosis unreachable(@Nullable String since, @Nullable Reading<?> failure) {
-    return unreachable(since, failure, false);
-  }
-
-  /**
-   * Diagnoses a server whose polls fail, with advice that depends on whether the server has the
-   * one-table setup. That setup consists of only an outbox table, a publication and a slot.
    */
   public static Diagnosis unreachable(
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
@@ -53,14 +45,12 @@ public final class ServerRules {
       // check at the moment whether their causes are gone.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
-          Severity.CRITICAL,
           "The server answers, but its replica set has lost its majority (%s)"
               .formatted(unknown.detail()),
           "Restore the members that `rs.status()` shows as down or lagging. Commits and delivery then continue");
     }
     return Diagnosis.of(
         SERVER_UNREACHABLE,
-        Severity.CRITICAL,
         "This server is not being monitored: no poll has succeeded %s (%s)"
             .formatted(
                 since == null ? "yet" : "for " + since,
@@ -88,45 +78,54 @@ public final class ServerRules {
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(
-      Discovery discovery, boolean standby, boolean isCovered, boolean seesOutbox) {
+      ServerSample sample, boolean isCovered, boolean seesOutbox) {
+    Discovery discovery = sample.discovery();
     Reading<Integer> outboxes = discovery.outboxes();
     if (outboxes.hasFailed() && outboxes instanceof Reading.Unknown<Integer> failure) {
-      return when(
-          true,
-          STATUS_UNKNOWN,
-          Severity.WARNING,
-          CANNOT_TELL + "outbox_status is unreadable (%s)".formatted(outboxes.explanation()),
+      Action action =
           outboxes.isHidden()
-              ? "Run schema/admin/1_roles.sql, then grant %s to the monitor's login role. If the application owns the outbox, grant that role EXECUTE on outbox_read_status instead (docs/guides/embedded-relay.md#monitoring)"
-                  .formatted(failure.detail())
-              : "Check for a lock on an outbox table: `SELECT relation::regclass, pid FROM pg_locks WHERE mode = 'AccessExclusiveLock'`");
+              ? text(
+                  "Run schema/admin/1_roles.sql, then grant %s to the monitor's login role. If the application owns the outbox, grant that role EXECUTE on outbox_read_status instead (docs/guides/embedded-relay.md#monitoring)"
+                      .formatted(failure.detail()))
+              : new Action.Sql(
+                  "Check for a lock on an outbox table: ",
+                  "SELECT relation::regclass, pid FROM pg_locks WHERE mode = 'AccessExclusiveLock'");
+      return cannotTell(
+              "outbox_status is unreadable (%s)".formatted(outboxes.explanation()), action)
+          .map(found -> found.at(Severity.WARNING));
     } else if (discovery.installed() && outboxes.value().isEmpty() && !isCovered) {
-      return when(
-          true,
-          STATUS_UNKNOWN,
-          Severity.INFO,
-          CANNOT_TELL + outboxes.explanation(),
-          standby
-              ? "Point the monitor at the primary"
-              : "Upgrade the schema (docs/operations/upgrading.md), or list the outboxes in the configuration file");
+      return cannotTell(
+          outboxes.explanation(),
+          text(
+              sample.isStandby()
+                  ? "Point the monitor at the primary"
+                  : "Upgrade the schema (docs/operations/upgrading.md), or list the outboxes in the configuration file"));
+    } else if (!sample.tablesWithoutSlot().isEmpty()) {
+      return cannotTell(
+          "no slot is known to relay %s, which has the columns of the one-table setup"
+              .formatted(StandaloneTable.names(sample.tablesWithoutSlot())),
+          text(
+              "If it has a connector, add --connect instead of installing anything, because the connector's settings name the slot. If the slot is missing, repair the setup (docs/guides/one-table.md#repair-the-setup)"));
     } else if (discovery.elsewhere() != null && !seesOutbox) {
-      return when(
-          true,
-          STATUS_UNKNOWN,
-          Severity.INFO,
-          CANNOT_TELL
-              + "this database has no outbox, but database [%s] seems to have one"
-                  .formatted(discovery.elsewhere()),
-          "Point the monitor at that database");
+      return cannotTell(
+          "this database has no outbox, but database [%s] seems to have one"
+              .formatted(discovery.elsewhere()),
+          text("Point the monitor at that database"));
     }
-    return when(
-        discovery.deadLetters().hasFailed(),
-        STATUS_UNKNOWN,
-        Severity.INFO,
-        "Cannot tell whether consumers have dead letters: inbox_parked is unreadable (%s)"
-            .formatted(discovery.deadLetters().explanation()),
-        "As the inbox's owner, grant USAGE on its schema, and run `%sGRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor`"
-            .formatted(Installations.IN_EITHER_SCHEMA));
+    return Diagnosis.of(
+            STATUS_UNKNOWN,
+            "Cannot tell whether consumers have dead letters: inbox_parked is unreadable (%s)"
+                .formatted(discovery.deadLetters().explanation()),
+            new Action.Sql(
+                "As the inbox's owner, grant USAGE on its schema, and run ",
+                Installations.IN_EITHER_SCHEMA
+                    + "GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor"))
+        .when(discovery.deadLetters().hasFailed());
+  }
+
+  private static Optional<Diagnosis> cannotTell(String reason, Action action) {
+    String cause = "Cannot tell whether events are waiting: " + reason;
+    return Optional.of(new Diagnosis(STATUS_UNKNOWN, Severity.INFO, cause, List.of(action)));
   }
 
   /**
@@ -144,17 +143,27 @@ public final class ServerRules {
             .filter(slot -> slot.sender().value().filter(WalSender::synchronous).isPresent())
             .map(SlotSample::name)
             .toList();
-    return when(
-        !sample.isStandby()
-            && !slots.isEmpty()
-            && (standbys.matchesConnector() || !chosen.isEmpty()),
-        FindingKind.SYNCHRONOUS_STANDBY,
-        chosen.isEmpty() ? Severity.WARNING : Severity.CRITICAL,
-        (chosen.isEmpty() ? "Commits may stall, and reach no replica" : SynchronousStandbys.IMPACT)
-            + ": "
-            + standbys.problem(chosen),
-        "Find the names of the standbys: `SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name) WHERE datname IS NULL`",
-        "Then " + SynchronousStandbys.FIX);
+    return sample.isStandby() || slots.isEmpty()
+        ? Optional.empty()
+        : synchronousStandby(standbys, chosen);
+  }
+
+  /** Diagnoses the setting, given the slots whose connectors are synchronous standbys now. */
+  public static Optional<Diagnosis> synchronousStandby(
+      SynchronousStandbys standbys, List<String> chosen) {
+    return Diagnosis.of(
+            Condition.SYNCHRONOUS_STANDBY,
+            (chosen.isEmpty()
+                    ? "Commits may stall, and reach no replica"
+                    : SynchronousStandbys.IMPACT)
+                + ": "
+                + standbys.problem(chosen),
+            new Action.Sql(
+                "Find the names of the standbys: ",
+                "SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name) WHERE datname IS NULL"),
+            text("Then " + SynchronousStandbys.FIX))
+        .at(chosen.isEmpty() ? Severity.WARNING : Severity.CRITICAL)
+        .when(standbys.matchesConnector() || !chosen.isEmpty());
   }
 
   /** Diagnoses a primary whose commits wait for synchronous standbys that are missing or stuck. */
@@ -162,28 +171,29 @@ public final class ServerRules {
     SynchronousStandbys standbys =
         new SynchronousStandbys(
             sample.around().knownSettings().text("synchronous_standby_names").orElse("unknown"));
-    return when(
-        sample.around().lacksStandbys().value().orElse(false),
-        FindingKind.STANDBY_BLOCKS_COMMITS,
-        Severity.CRITICAL,
+    return blockedCommits(standbys).when(sample.around().lacksStandbys().value().orElse(false));
+  }
+
+  /** Describes a setting that too few standbys satisfy. */
+  public static Diagnosis blockedCommits(SynchronousStandbys standbys) {
+    return Diagnosis.of(
+        Condition.STANDBY_BLOCKS_COMMITS,
         SynchronousStandbys.BLOCKED_IMPACT + ": " + standbys.lack(),
         "To end the wait, " + SynchronousStandbys.BLOCKED_FIX);
   }
 
-  /**
-   * Diagnoses the dead letters of one consumer. {@code count} is their number, and {@code age} is
-   * the age of the oldest dead letter. Both are already formatted for the message.
-   */
-  public static Diagnosis deadLetters(
-      DeadLetters rows, String count, String age, Commands commands) {
+  /** Diagnoses the dead letters of one consumer. */
+  public static Diagnosis deadLetters(DeadLetters rows, Commands commands) {
     String options = " --consumer " + shellWord(rows.consumer()) + commands.inSchema(rows.schema());
+    String count = (rows.isEstimated() ? "at least " : "") + Human.several(rows.count(), "event");
     return Diagnosis.of(
         DEAD_LETTERS,
-        Severity.WARNING,
         "Consumer [%s] has not applied %s, dead-lettered or waiting behind a dead letter; the oldest is %s old"
-            .formatted(rows.consumer(), count, age),
-        "List them: " + commands.outboxctl("dead-letters list" + options),
-        "Fix the handler or its data, then have the running consumer retry them: "
-            + commands.outboxctl("dead-letters retry --all" + options));
+            .formatted(rows.consumer(), count, Human.time(rows.oldest())),
+        commands.outboxctl("List them: ", "dead-letters list", options),
+        commands.outboxctl(
+            "Fix the handler or its data, then have the running consumer retry them: ",
+            "dead-letters retry --all",
+            options));
   }
 }

@@ -1,6 +1,7 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -17,34 +18,48 @@ public final class SingleSampleRules {
 
   private SingleSampleRules() {}
 
-  /** Returns what one sample shows to be wrong with a slot. */
-  public static Stream<Diagnosis> of(ServerSample sample, SlotSample slot, Thresholds limits) {
-    return slot.isLost()
-        ? Stream.empty()
+  /** Returns what one sample shows to be wrong with the slot of an outbox. */
+  public static List<Diagnosis> of(ServerSample sample, SlotSample slot, Thresholds limits) {
+    return slot.isLost() || sample.outboxOf(slot.name()).isEmpty()
+        ? List.of()
         : Stream.of(unread(sample, slot, limits), transaction(sample, slot, limits))
-            .flatMap(Optional::stream);
+            .flatMap(Optional::stream)
+            .toList();
+  }
+
+  /**
+   * Reports an installation in which no outbox has ever had a relay. The monitor waits for late
+   * events instead, because it may start before the relay.
+   */
+  public static Optional<Diagnosis> withoutRelay(ServerSample sample) {
+    boolean hasRelay =
+        sample.outboxes().stream()
+            .anyMatch(outbox -> outbox.status() != null && outbox.status().isSetUp());
+    return Diagnosis.of(
+            Condition.NO_RELAY,
+            "Events are not being published: no relay has registered, and no publication has an outbox",
+            "Run `outboxctl install --connect URL`. If an installation has failed half-way, repeat its command instead, with all its options")
+        .when(!hasRelay && sample.discovery().outboxes().value().orElse(0) > 0);
   }
 
   /**
    * Reports a slot that no connector reads. A slot is also inactive while its connector restarts,
-   * and one sample cannot tell a restart from an outage. An inactive slot is therefore reported
-   * only if the outbox's events are also late. The one-table setup is an exception, because it has
-   * no heartbeats from which a delay could be measured. The slot of such a setup is reported
-   * whenever it is inactive.
+   * so the heartbeats have to show that events are late, as in the monitor. Without heartbeats, as
+   * in the one-table setup, nothing shows for how long events have waited, and the slot is reported
+   * at once. A broken slot or publication has a finding of its own.
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
-    boolean isLate =
-        sample.outboxes().stream()
-            .filter(outbox -> outbox.slots().contains(slot.name()))
-            .flatMap(outbox -> Delay.reported(outbox, limits).stream())
-            .anyMatch(delay -> delay.severity(limits) != Severity.OK);
-    return OutboxRules.when(
-        !slot.use().active() && (isLate || sample.isOneTableSlot(slot.name())),
-        FindingKind.NO_CONSUMER,
-        Severity.WARNING,
-        "Events are not being published: no connector is reading the slot",
-        "Start or resume the connector. If its task has failed, fix the cause in its trace, and restart it");
+    boolean mayBeLate =
+        sample.outboxesOf(slot.name()).stream()
+            .filter(outbox -> outbox.status() == null || !outbox.status().hasSlotProblem())
+            .map(outbox -> Delay.reported(outbox, limits))
+            .anyMatch(delay -> delay.isEmpty() || delay.get().severity(limits) != Severity.OK);
+    return Diagnosis.of(
+            Condition.NO_CONSUMER,
+            "Events are not being published: no connector is reading the slot",
+            "Start or resume the connector, or create it with `outboxctl install --connect URL`. If its task has failed, fix the cause in its trace, and restart it")
+        .when(!slot.use().active() && mayBeLate);
   }
 
   /**
@@ -65,14 +80,13 @@ public final class SingleSampleRules {
     Long headroom = slot.wal().safeBytes();
     boolean isOld = oldest.age().compareTo(limits.transactionWarning()) >= 0;
     boolean isLimitNear = headroom != null && isLimitNear(pinned, headroom, oldest.age(), limits);
-    return OutboxRules.when(
-        pinned > sample.around().knownSettings().segmentBytes() && (isOld || isLimitNear),
-        FindingKind.TRANSACTION_PINNED,
-        Severity.WARNING,
-        "WAL is accumulating: the write transaction of %s has been open for %s"
-            .formatted(OldestTransaction.named(oldest), OutboxRules.text(oldest.age())),
-        ProgressRules.END_TRANSACTION,
-        ProgressRules.TERMINATE);
+    return Diagnosis.of(
+            Condition.TRANSACTION_PINNED,
+            "WAL is accumulating: the write transaction of %s has been open for %s"
+                .formatted(OldestTransaction.named(oldest), OutboxRules.time(oldest.age())),
+            ProgressRules.END_TRANSACTION,
+            ProgressRules.TERMINATE)
+        .when(pinned > sample.around().knownSettings().segmentBytes() && (isOld || isLimitNear));
   }
 
   /**

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.forecast.Forecast;
@@ -19,7 +20,6 @@ import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
-import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
@@ -33,7 +33,7 @@ import org.outboxconnect.storeadmin.internal.RelayStatus;
  * @param forecast how long the headroom will last
  * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
- * @param expectations the slots that should exist on the server
+ * @param expected the slots that should exist on the server
  * @param commands the formatter for the commands that the rules recommend. It fills in the slot's
  *     database and connector
  */
@@ -45,7 +45,7 @@ record Situation(
     Forecast forecast,
     boolean stuck,
     Thresholds limits,
-    Expectations expectations,
+    Set<String> expected,
     Commands commands) {
 
   /**
@@ -83,7 +83,7 @@ record Situation(
    * publication and a slot.
    */
   boolean isExpected() {
-    return expectations.slots().contains(slot.name())
+    return expected.contains(slot.name())
         || outboxes().stream().anyMatch(OutboxSample::needsItsSlots);
   }
 
@@ -149,10 +149,6 @@ record Situation(
     return outboxes().isEmpty() ? null : outboxes().get(0).status();
   }
 
-  String recover() {
-    return commands.repair(status());
-  }
-
   /** Whether the slot's outboxes keep their rows, so that no fault of the slot loses an event. */
   boolean keepsRows() {
     return server.keepsRowsOf(slot.name());
@@ -171,7 +167,9 @@ record Situation(
   String dropAdvice() {
     return keepsRows()
         ? "Do not drop the slot by hand. `outboxctl spill` drops it only if that loses no event"
-        : SlotRules.DROP_WARNING;
+        : isOneTable()
+            ? "Dropping the slot loses every event that it has not delivered, except RETAINED rows"
+            : "Dropping the slot loses every change that it has not delivered";
   }
 
   /**
@@ -283,12 +281,16 @@ record Situation(
    * Starts a {@link Judgement}, which is the result of a rule. The draft already contains the two
    * numbers that every judgement reports: the retained WAL and the unconfirmed WAL.
    */
-  Judgement.Draft draft(FindingKind kind, Severity severity) {
+  Judgement.Draft draft(Condition kind) {
+    return draft(kind, kind.severity());
+  }
+
+  Judgement.Draft draft(Condition kind, Severity severity) {
     return withDistances(Judgement.of(kind, severity));
   }
 
   Optional<Judgement> healthy(Verdict verdict, String state) {
-    return withDistances(Judgement.healthy(verdict)).because(state).doing();
+    return withDistances(Judgement.healthy(verdict)).because(state).doing(List.of());
   }
 
   private Judgement.Draft withDistances(Judgement.Draft draft) {

@@ -1,8 +1,10 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +22,6 @@ import org.outboxconnect.storeadmin.internal.RelayStatus;
  * not the slot advances.
  */
 final class SlotRules {
-
-  /** The warning about the events that are lost if an operator drops a slot. */
-  static final String DROP_WARNING =
-      "Dropping the slot loses every change that it has not delivered";
-
-  /** The impact of a broken slot or publication whose outboxes keep their rows. */
-  static final String READS_TABLE =
-      "No event is lost, and a running connector delivers from the table meanwhile";
 
   private static final String ABSENT =
       "the slot does not exist. It was never created, was dropped, or did not survive a failover or restore";
@@ -48,37 +42,50 @@ final class SlotRules {
   static Optional<Judgement> missing(String slot, ServerSample sample, Commands commands) {
     RelayStatus outbox = sample.outboxOf(slot).map(OutboxSample::status).orElse(null);
     if (outbox == null || !sample.keepsRowsOf(slot)) {
-      return Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
+      return Judgement.of(Condition.SLOT_MISSING)
           .because("Events are not being published", ABSENT)
           .doing(
-              "Create the slot with " + commands.repair(outbox),
-              WRITE_ONLY_THE_GAP,
-              PREPARE_STANDBY);
+              commands.repair("Create the slot with ", outbox),
+              text(WRITE_ONLY_THE_GAP),
+              text(PREPARE_STANDBY));
     }
-    Judgement.Draft draft = Judgement.of(FindingKind.SLOT_MISSING, Severity.WARNING);
+    Judgement.Draft draft = Judgement.of(Condition.SLOT_MISSING, Severity.WARNING);
     return "slot_dropped".equals(outbox.problemCode())
         ? draft
-            .because(READS_TABLE, "an operator has dropped the slot for good, so none is created")
+            .because(
+                readsTable(commands),
+                "an operator has dropped the slot for good, so none is created")
             .doing(
-                "Complete the upgrade or move for which the slot was dropped",
-                "Then bring the slot back with " + commands.recover(outbox),
-                "If the outbox is polled now, finish the switch instead (docs/operations/switching-relays.md)")
-        : draft.because(READS_TABLE, ABSENT).doing(healing(commands, outbox, PREPARE_STANDBY));
+                text("Complete the upgrade or move for which the slot was dropped"),
+                commands.repair("Then bring the slot back with ", outbox),
+                text(
+                    "If the outbox is polled now, finish the switch instead (docs/operations/switching-relays.md)"))
+        : draft
+            .because(readsTable(commands), ABSENT)
+            .doing(healing(commands, outbox, PREPARE_STANDBY));
+  }
+
+  /** The impact of a broken slot or publication whose outboxes keep their rows. */
+  private static String readsTable(Commands commands) {
+    ConnectSample connector = commands.connector();
+    return connector == null || connector.isSaidToRun()
+        ? "No event is lost, and a running connector delivers from the table meanwhile"
+        : "No event is lost, but none is delivered until the connector runs";
   }
 
   /** Returns the actions for a slot that the connector replaces by itself. */
-  private static String[] healing(Commands commands, @Nullable RelayStatus outbox, String last) {
-    return new String[] {
-      commands.request(
-          "Check that the connector runs. It creates a new slot once Kafka accepts its records",
-          "GET",
-          "/status"),
-      "If this lasts, read why in the worker's log, and create the slot with "
-          + (outbox == null
-              ? commands.outboxctl("install")
-              : commands.outboxctl("install", outbox)),
-      last
-    };
+  private static List<Action> healing(
+      Commands commands, @Nullable RelayStatus outbox, String last) {
+    return List.of(
+        commands.request(
+            "Check that the connector runs. It creates a new slot once Kafka accepts its records",
+            "GET",
+            "/status"),
+        commands.forOutbox(
+            "If this lasts, read why in the worker's log, and create the slot with ",
+            "install",
+            outbox),
+        text(last));
   }
 
   /**
@@ -105,16 +112,16 @@ final class SlotRules {
             : "PostgreSQL invalidated it (%s)".formatted(reason);
     String prevent = "Find out why the slot was not read, and " + prevention + ofOtherProgram;
     if (now.keepsRows()) {
-      return now.draft(FindingKind.SLOT_LOST, Severity.WARNING)
-          .because(READS_TABLE, "the slot can never be read again. " + cause)
+      return now.draft(Condition.SLOT_LOST, Severity.WARNING)
+          .because(readsTable(now.commands()), "the slot can never be read again. " + cause)
           .doing(healing(now.commands(), now.status(), prevent));
     }
-    return now.draft(FindingKind.SLOT_LOST, Severity.CRITICAL)
+    return now.draft(Condition.SLOT_LOST)
         .because("Delivery has stopped, and the slot can never be read again", cause)
         .doing(
-            "Replace the slot with " + now.commands().repair(now.status()),
-            WRITE_ONLY_THE_GAP,
-            prevent);
+            now.commands().repair("Replace the slot with ", now.status()),
+            text(WRITE_ONLY_THE_GAP),
+            text(prevent));
   }
 
   static Optional<Judgement> publication(Situation now) {
@@ -126,19 +133,21 @@ final class SlotRules {
 
   private static Optional<Judgement> wrongPublication(Situation now, String fault) {
     if (now.keepsRows()) {
-      return now.draft(FindingKind.PUBLICATION_WRONG, Severity.WARNING)
-          .because(READS_TABLE, fault)
+      return now.draft(Condition.PUBLICATION_WRONG, Severity.WARNING)
+          .because(readsTable(now.commands()), fault)
           .doing(
-              "Repair the publication with " + now.recover(),
-              "Do that soon, because the slot retains WAL meanwhile",
-              "Find the migration or script that changed the publication, and correct it");
+              now.commands().repair("Repair the publication with ", now.status()),
+              text("Do that soon, because the slot retains WAL meanwhile"),
+              text("Find the migration or script that changed the publication, and correct it"));
     }
-    return now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
+    return now.draft(Condition.PUBLICATION_WRONG)
         .because("Events are not being published", fault)
         .doing(
-            "Do not recreate the publication or drop the slot by hand: that loses the slot's undelivered events",
-            "Repair both with " + now.commands().repair(now.status()),
-            "Find out when the publication changed, and resubmit the transient events that were written within a second of that change");
+            text(
+                "Do not recreate the publication or drop the slot by hand: that loses the slot's undelivered events"),
+            now.commands().repair("Repair both with ", now.status()),
+            text(
+                "Find out when the publication changed, and resubmit the transient events that were written within a second of that change"));
   }
 
   /**
@@ -153,7 +162,7 @@ final class SlotRules {
         .filter(now.server().discovery().emptyPublications()::contains)
         .flatMap(
             name ->
-                now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
+                now.draft(Condition.PUBLICATION_WRONG)
                     .because(
                         "Events are not being published",
                         "publication [%s] has no table".formatted(name))
@@ -196,14 +205,17 @@ final class SlotRules {
       return Optional.empty();
     }
     return now.draft(
-            FindingKind.HORIZON,
+            Condition.HORIZON,
             age >= now.limits().horizonCritical() ? Severity.CRITICAL : Severity.WARNING)
         .count("horizon_age_transactions", age)
         .because("Tables are bloating", "the slot prevents vacuum from removing old row versions")
         .doing(
-            "Let its %s catch up, or end the transaction that pins it".formatted(now.reader()),
-            "Watch the distance to wraparound: `SELECT datname, age(datfrozenxid) FROM pg_database`",
-            now.dropAdvice());
+            text(
+                "Let its %s catch up, or end the transaction that pins it".formatted(now.reader())),
+            new Action.Sql(
+                "Watch the distance to wraparound: ",
+                "SELECT datname, age(datfrozenxid) FROM pg_database"),
+            text(now.dropAdvice()));
   }
 
   /**
@@ -219,15 +231,19 @@ final class SlotRules {
         || !reached(now.inactive(), now.limits().inactiveWarning())) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
+    return now.draft(Condition.SLOT_ORPHANED)
         .seconds("inactive", now.inactive())
         .because(
             "WAL is accumulating on this standby",
             "it has an unused logical slot that is not synced from the primary")
         .doing(
-            "Check whether this server was the primary, and whether any connector reads from it",
-            "If not, drop the slot on this standby only. First read docs/runbooks/OutboxSlotOrphaned.md, because it can hold the only copy of some events",
-            "Check that the primary's slot is then synced: `SELECT slot_name, synced FROM pg_replication_slots`");
+            text(
+                "Check whether this server was the primary, and whether any connector reads from it"),
+            text(
+                "If not, drop the slot on this standby only. First read docs/runbooks/OutboxSlotOrphaned.md, because it can hold the only copy of some events"),
+            new Action.Sql(
+                "Check that the primary's slot is then synced: ",
+                "SELECT slot_name, synced FROM pg_replication_slots"));
   }
 
   /**
@@ -244,16 +260,19 @@ final class SlotRules {
     boolean keepsRows =
         now.server().outboxes().stream()
             .allMatch(outbox -> outbox.slots().isEmpty() || outbox.keepsRows());
-    return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
+    return now.draft(Condition.SLOT_ORPHANED)
         .because(
             (keepsRows ? "The slot would not survive a failover. " : "A failover can lose events. ")
                 + now.server().copyOn(now.slot()).problem(now.slot().name()))
         .doing(
-            "Before you promote it, " + StandbyCopy.FIX,
-            keepsRows
-                ? "If the standby has its own slot of that name, drop it there; the events are in the table"
-                : "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it",
-            "Check on the standby that the slot is then synced and not temporary: `SELECT slot_name, synced, temporary FROM pg_replication_slots`");
+            text("Before you promote it, " + StandbyCopy.FIX),
+            text(
+                keepsRows
+                    ? "If the standby has its own slot of that name, drop it there; the events are in the table"
+                    : "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it"),
+            new Action.Sql(
+                "Check on the standby that the slot is then synced and not temporary: ",
+                "SELECT slot_name, synced, temporary FROM pg_replication_slots"));
   }
 
   /**
@@ -267,29 +286,31 @@ final class SlotRules {
         || !Boolean.FALSE.equals(now.slot().flags().failover())) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
+    return now.draft(Condition.SLOT_ORPHANED)
         .because(
             "A failover can lose events",
             "the slot lacks the failover flag, so the standby cannot synchronize it")
         .doing(
             now.commands().request("Keep the slot, and stop the connector", "PUT", "/stop"),
-            "Set the flag, as a role with REPLICATION: "
-                + now.commands().enableFailover(now.slot()),
+            now.commands().enableFailover("Set the flag, as a role with REPLICATION: ", now.slot()),
             now.commands().request("Resume the connector", "PUT", "/resume"),
-            "Check the standby's settings (docs/operations/failover.md#prepare)");
+            text("Check the standby's settings (docs/operations/failover.md#prepare)"));
   }
 
   static Optional<Judgement> unexpected(Situation now) {
-    if (now.expectations().slots().isEmpty() || now.isExpected()) {
+    if (now.expected().isEmpty() || now.isExpected()) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.SLOT_UNEXPECTED, Severity.WARNING)
+    return now.draft(Condition.SLOT_UNEXPECTED)
         .because(
             "An unexpected slot can fill the disk",
             "this one is not in slots.expected, and no registered outbox uses it")
         .doing(
-            "Find its owner: `SELECT slot_name, database, plugin, active_pid FROM pg_replication_slots`",
-            "If it is in use, add it to slots.expected or slots.exclude",
-            "Otherwise drop it; every change that its reader has not received is lost with it");
+            new Action.Sql(
+                "Find its owner: ",
+                "SELECT slot_name, database, plugin, active_pid FROM pg_replication_slots"),
+            text("If it is in use, add it to slots.expected or slots.exclude"),
+            text(
+                "Otherwise drop it; every change that its reader has not received is lost with it"));
   }
 }

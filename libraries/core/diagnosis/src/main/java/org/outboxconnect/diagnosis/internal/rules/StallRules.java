@@ -1,16 +1,17 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
+import static org.outboxconnect.diagnosis.internal.rules.Action.text;
 import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
 
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * The monitor's rules that explain why a slot does not advance at all. In this class, a consumer is
@@ -61,7 +62,7 @@ final class StallRules {
                                     age, timeout.multipliedBy(now.limits().checkpointStalled()))))
                 .isPresent();
     return now.draft(
-            FindingKind.FROZEN_CONSUMER,
+            Condition.FROZEN_CONSUMER,
             stalled || reached(total, now.limits().silentCritical())
                 ? Severity.CRITICAL
                 : Severity.WARNING)
@@ -76,10 +77,12 @@ final class StallRules {
                         ? "is connected but does not respond"
                         : "stopped responding, and has not reconnected"))
         .doing(
-            "Check the worker for long GC pauses, memory exhaustion and network failures",
-            "Restart the worker",
-            "If checkpoints do not complete: `SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = '%s'`"
-                .formatted(now.slot().name()));
+            text("Check the worker for long GC pauses, memory exhaustion and network failures"),
+            text("Restart the worker"),
+            new Action.Sql(
+                "If checkpoints do not complete: ",
+                "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = '%s'"
+                    .formatted(now.slot().name())));
   }
 
   /**
@@ -102,7 +105,7 @@ final class StallRules {
             || isAbandoned(now))) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.NO_CONSUMER, severityWhenDisconnected(now, contradicted))
+    return now.draft(Condition.NO_CONSUMER, severityWhenDisconnected(now, contradicted))
         .seconds("inactive", now.inactive())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
         .because(
@@ -115,31 +118,25 @@ final class StallRules {
                         .map(StallRules::contradiction)
                         .orElse("")))
         .doing(
-            now.commands()
-                .request(
-                    "Check that the connector exists and is RUNNING" + howToCreate(now),
-                    "GET",
-                    "/status"),
-            "Start it, or check the worker's log: the brokers or PostgreSQL may be unreachable. After a failover, point it at the new primary",
-            now.dropAdvice());
+            checkConnector(now),
+            text(
+                "Start it, or check the worker's log: the brokers or PostgreSQL may be unreachable. After a failover, point it at the new primary"),
+            text(now.dropAdvice()));
   }
 
   /**
-   * Returns advice on how to recreate the slot's connector. The advice is only a precaution,
-   * because a monitor without access to Kafka Connect cannot tell whether the connector was
-   * deleted. The result is empty if the monitor has found the connector in Kafka Connect, or if the
-   * slot has no registered outbox.
+   * Returns the step that checks the slot's connector. An unknown connector may have been deleted,
+   * so the step then also says how to create it.
    */
-  private static String howToCreate(Situation now) {
-    return now.outboxes().stream()
-        .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-        .filter(outbox -> now.connector().isEmpty())
-        .findFirst()
-        .map(
-            outbox ->
-                ". If it was deleted, create it with the options that it had, --bootstrap-server and the worker's URL: "
-                    + now.commands().install(outbox, null, "URL"))
-        .orElse("");
+  private static Action checkConnector(Situation now) {
+    String check = "Check that the connector exists and is RUNNING";
+    RelayStatus outbox = now.status();
+    if (outbox == null || now.connector().isPresent()) {
+      return now.commands().request(check, "GET", "/status");
+    }
+    String create =
+        ". If it was deleted, create it with the options that it had, --bootstrap-server and the worker's URL: ";
+    return now.commands().install(check + create, outbox, null, "URL");
   }
 
   /**
@@ -201,15 +198,18 @@ final class StallRules {
       return Optional.empty();
     }
     return now.draft(
-            FindingKind.LAGGING,
+            Condition.LAGGING,
             now.waitsFor(now.limits().confirmFlat()) ? Severity.CRITICAL : Severity.WARNING)
         .seconds("unconfirmed", now.history().unconfirmed())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
         .because(now.impact(), "the slot waits for a standby to receive the changes first")
         .doing(
-            "Check that the standbys of these slots are connected: `SHOW synchronized_standby_slots`",
-            "Restart the missing standby",
-            "If it is gone permanently, remove its slot from synchronized_standby_slots and reload");
+            new Action.Sql(
+                "Check that the standbys of these slots are connected: ",
+                "SHOW synchronized_standby_slots"),
+            text("Restart the missing standby"),
+            text(
+                "If it is gone permanently, remove its slot from synchronized_standby_slots and reload"));
   }
 
   /**
@@ -227,7 +227,7 @@ final class StallRules {
     }
     Set<String> names = now.history().applications(window);
     return now.draft(
-            FindingKind.NO_CONSUMER,
+            Condition.NO_CONSUMER,
             now.waitsFor(now.limits().waitingCritical()) ? Severity.CRITICAL : Severity.WARNING)
         .count("sessions", now.history().sessions(window))
         .seconds("unconfirmed", now.history().unconfirmed())
@@ -260,15 +260,16 @@ final class StallRules {
             || now.hasOneTableHeartbeats())) {
       return Optional.empty();
     }
-    return now.draft(FindingKind.COMMIT_BLOCKED, Severity.CRITICAL)
+    return now.draft(Condition.COMMIT_BLOCKED)
         .seconds("unconfirmed", now.history().unconfirmed())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
         .because(
             "Events may be delayed, and WAL is accumulating",
             "the connector receives changes but confirms none")
         .doing(
-            "Check that the worker reaches Kafka and may write to the event topics and the offsets topic",
-            "Search the worker's log for 'Failed to flush' and 'Failed to commit offsets'",
+            text(
+                "Check that the worker reaches Kafka and may write to the event topics and the offsets topic"),
+            text("Search the worker's log for 'Failed to flush' and 'Failed to commit offsets'"),
             now.commands()
                 .restart("If it stays blocked once Kafka accepts writes, restart the connector"));
   }

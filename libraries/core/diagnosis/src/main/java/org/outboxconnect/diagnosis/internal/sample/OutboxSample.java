@@ -50,6 +50,11 @@ public record OutboxSample(
         null);
   }
 
+  /** The qualified name of the outbox's table, as outboxctl takes it. */
+  public String name() {
+    return status == null ? watch.schema() + "." + watch.table() : status.table();
+  }
+
   /** Returns a copy with the given possible gap. */
   public OutboxSample withGap(@Nullable PossibleGap found) {
     return new OutboxSample(watch, publication, statistics, waiting, status, found);

@@ -120,6 +120,18 @@ public record ServerSample(
             .toList();
   }
 
+  /**
+   * The other tables of a one-table setup whose slot is unknown. Beside a full installation, a
+   * table counts only if it has a publication of its own.
+   */
+  public List<StandaloneTable> tablesWithoutSlot() {
+    return discovery.standaloneTables().stream()
+        .filter(table -> !discovery.installed() || !table.ownPublications().isEmpty())
+        .filter(table -> !unpublishedTables().contains(table))
+        .filter(table -> outboxes.stream().noneMatch(each -> table.isTableOf(each.watch())))
+        .toList();
+  }
+
   /** Decoding statistics of a slot. */
   public Optional<SlotStatistics> statisticsOf(String slot) {
     return around.statistics().value().map(all -> all.get(slot));

@@ -37,6 +37,11 @@ public record StandaloneTable(
     ownPublications = Set.copyOf(ownPublications);
   }
 
+  /** Joins the qualified names of some tables, for a message. */
+  public static String names(List<StandaloneTable> tables) {
+    return String.join(", ", tables.stream().map(each -> each.schema + "." + each.table).toList());
+  }
+
   /** Whether this is the table of the given outbox. */
   public boolean isTableOf(OutboxWatch outbox) {
     return outbox.schema().equals(schema) && outbox.table().equals(table);

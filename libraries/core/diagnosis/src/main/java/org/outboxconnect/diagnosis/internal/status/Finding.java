@@ -2,8 +2,8 @@ package org.outboxconnect.diagnosis.internal.status;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 
 /**
@@ -22,7 +22,7 @@ public record Finding(
     @Nullable OutboxStatus outbox) {
 
   /** The kind of finding, which selects the alert and the runbook. */
-  public FindingKind kind() {
+  public Condition kind() {
     return diagnosis.kind();
   }
 
@@ -34,6 +34,11 @@ public record Finding(
    */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();
+  }
+
+  /** Whether the monitor raises an alert if this finding lasts. */
+  public boolean alerts() {
+    return severity() != Severity.INFO || kind().isUnknown();
   }
 
   /** How much it matters; never {@code OK}. */

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.ConnectorRules;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.ServerRules;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
@@ -70,8 +70,7 @@ final class Findings {
         new Subject(connector.server(), Subject.Type.CONNECTOR, "", connector.connector());
     ConnectorRules.state(connector.sample())
         .filter(
-            diagnosis ->
-                diagnosis.kind() != FindingKind.TASK_FAILED || !isReportedForSlot(connector))
+            diagnosis -> diagnosis.kind() != Condition.TASK_FAILED || !isReportedForSlot(connector))
         .ifPresent(diagnosis -> add(subject, diagnosis));
   }
 
@@ -80,7 +79,7 @@ final class Findings {
         new Subject(
             connector.server(), Subject.Type.SLOT, "", Objects.toString(connector.slot(), ""));
     return found.stream()
-        .anyMatch(each -> each.kind() == FindingKind.TASK_FAILED && each.subject().equals(slot));
+        .anyMatch(each -> each.kind() == Condition.TASK_FAILED && each.subject().equals(slot));
   }
 
   private void addServer(ServerStatus server) {
@@ -103,7 +102,7 @@ final class Findings {
     Discovery discovery = look.sample().discovery();
     boolean standby = look.sample().isStandby();
     boolean isCovered = !look.outboxes().isEmpty() || (standby && watchesPrimary());
-    ServerRules.unknown(discovery, standby, isCovered, !status.outboxes().isEmpty())
+    ServerRules.unknown(look.sample(), isCovered, !status.outboxes().isEmpty())
         .ifPresent(diagnosis -> add(subject, diagnosis));
     ServerRules.unpublishedTables(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     ServerRules.synchronousStandby(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
@@ -111,11 +110,7 @@ final class Findings {
     for (DeadLetters rows : discovery.deadLetters().value().orElse(List.of())) {
       add(
           new Subject(server.server(), Subject.Type.CONSUMER, rows.schema(), rows.consumer()),
-          ServerRules.deadLetters(
-              rows,
-              Human.several(rows.count(), "event"),
-              Human.time(rows.oldest()),
-              look.commands()));
+          ServerRules.deadLetters(rows, look.commands()));
     }
   }
 

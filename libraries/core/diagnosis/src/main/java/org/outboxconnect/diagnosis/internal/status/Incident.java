@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.outboxconnect.diagnosis.internal.rules.Action;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 
@@ -35,7 +36,7 @@ public record Incident(Finding cause, List<Finding> effects) {
         (cause, group) ->
             incidents.add(
                 new Incident(
-                    with(cause, group.get(0).severity(), cause.actions()),
+                    with(cause, group.get(0).severity(), cause.diagnosis().advice()),
                     group.stream().filter(finding -> !finding.equals(cause)).toList())));
     return incidents;
   }
@@ -48,20 +49,23 @@ public record Incident(Finding cause, List<Finding> effects) {
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
     Finding cause = causeOf(finding, all, status);
-    Stream<String> spills =
+    Stream<Action> spills =
         all.stream()
             .flatMap(
                 other ->
-                    other.actions().stream()
-                        .filter(action -> action.startsWith(Commands.SPILL))
+                    other.diagnosis().advice().stream()
+                        .filter(
+                            action ->
+                                action instanceof Action.Command command
+                                    && command.name().equals(Commands.SPILL))
                         .filter(action -> causeOf(other, all, status).equals(cause)));
     return with(
         finding,
         finding.severity(),
-        Stream.concat(cause.actions().stream(), spills).distinct().toList());
+        Stream.concat(cause.diagnosis().advice().stream(), spills).distinct().toList());
   }
 
-  private static Finding with(Finding finding, Severity severity, List<String> actions) {
+  private static Finding with(Finding finding, Severity severity, List<Action> actions) {
     Diagnosis diagnosis = new Diagnosis(finding.kind(), severity, finding.cause(), actions);
     return new Finding(finding.subject(), diagnosis, finding.slot(), finding.outbox());
   }
@@ -89,7 +93,7 @@ public record Incident(Finding cause, List<Finding> effects) {
           && slot.look().sample().keepsRowsOf(slot.assessment().slot());
     }
     RelayStatus status = finding.outbox() == null ? null : finding.outbox().sample().status();
-    return finding.kind() == FindingKind.NEEDS_REPAIR && status != null && status.readsTable();
+    return finding.kind() == Condition.NEEDS_REPAIR && status != null && status.readsTable();
   }
 
   /**

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.relay.RelayHealth;
@@ -130,7 +130,7 @@ final class HealthCheck {
   private static Map<String, String> findings(RelayStatus status) {
     Map<String, String> findings = new LinkedHashMap<>();
     OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
-        .filter(found -> found.kind() != FindingKind.NEEDS_REPAIR && !found.kind().isUnknown())
+        .filter(found -> found.kind() != Condition.NEEDS_REPAIR && !found.kind().isUnknown())
         .forEach(found -> findings.put(found.kind().rule(), found.cause()));
     return findings;
   }
