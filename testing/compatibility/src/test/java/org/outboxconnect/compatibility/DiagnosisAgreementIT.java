@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.FreePorts;
  * Situations}. They must also say everything that the tools of the latest release say there, except
  * what the situation withdraws.
  */
-@Tag("extended")
+
 class DiagnosisAgreementIT {
 
   static final Duration POLL = Duration.ofMillis(50);
@@ -40,7 +40,9 @@ class DiagnosisAgreementIT {
   /** Not the shared server, because situations change its settings and leave a template. */
   private static PostgresServer server;
 
-  private static LiveMonitor releasedMonitor;
+private static LiveMonitor releasedMonitor;
+
+
 
   /**
    * The released facts that the changelog lists as removed, and a slot's lag, which the monitor
@@ -62,8 +64,7 @@ class DiagnosisAgreementIT {
 
   @BeforeAll
   static void startServer() throws Exception {
-    RELEASE.assumeBuilt();
-    releasedMonitor = LiveMonitor.released(RELEASE);
+    
     server = PostgresServer.builder().setting("autovacuum", "off").start(Servers.FOLDER);
   }
 
@@ -74,13 +75,22 @@ class DiagnosisAgreementIT {
     }
   }
 
-  @ParameterizedTest(name = "{0}")
+  @Tag("ci")
+@ParameterizedTest(name = "{0}")
+@MethodSource("org.outboxconnect.compatibility.Situations#quick")
+void should_agree_when_in_a_situation(Situation situation, @TempDir Path folder) throws Exception {
+observe(situation, new Scene(server, folder, Scene.Schema.ONLY_CURRENT), Current.outboxctlJar(), LiveMonitor.current(), today -> assertSoftly(softly -> checkAgreement(softly, situation, today)));
+}
+
+@Tag("extended")
+@ParameterizedTest(name = "{0}")
   @MethodSource("org.outboxconnect.compatibility.Situations#all")
   void should_agree_and_keep_the_released_output_when_in_a_situation(
       Situation situation, @TempDir Path releasedFolder, @TempDir Path currentFolder)
       throws Exception {
-    Outputs earlier =
-        observe(
+    RELEASE.assumeBuilt();
+if (releasedMonitor == null) { releasedMonitor = LiveMonitor.released(RELEASE); }
+Outputs earlier = observe(
             situation,
             new Scene(server, releasedFolder, Scene.Schema.RELEASED),
             RELEASE.outboxctlJar(),
@@ -144,7 +154,8 @@ class DiagnosisAgreementIT {
   }
 
   private static void checkAgreement(SoftAssertions softly, Situation situation, Outputs today) {
-    Condition kind = situation.kind;
+    softly.assertThat(situation.shown.stream().filter(fact -> !today.facts().contains(fact))).as("%s: missing output", situation).isEmpty();
+Condition kind = situation.kind;
     if (kind == null) {
       checkHealthy(softly, today);
       return;
@@ -153,23 +164,12 @@ class DiagnosisAgreementIT {
         .assertThat(finds(today.monitor, kind))
         .as("%s: the monitor names %s in %s", situation, kind.label(), today.monitor.text())
         .isTrue();
-    softly
-        .assertThat(today.status.text())
-        .as("%s: status names the condition", situation)
-        .containsPattern(situation.statusWords + "|" + kind.runbook());
-    // Advice has no field for its rule, but it links to the runbook.
-    softly
-        .assertThat(
-            today.doctor.has("doctor.findings[%s]".formatted(situation.rule))
-                || today
-                    .doctor
-                    .text()
-                    .contains(requireNonNullElse(situation.doctorWords, kind.runbook())))
-        .as("%s: doctor names %s in %s", situation, situation.rule, today.doctor.text())
-        .isTrue();
-  }
+    softly.assertThat(today.facts()).as("%s: exit codes", situation).doesNotContain("status.exit=0", "doctor.exit=0");
+softly.assertThat(today.status.text()).as("%s: status names the condition", situation).contains(requireNonNullElse(situation.words, "(" + situation.rule + ")"));
+softly.assertThat(today.doctor.text()).as("%s: doctor names the condition", situation).contains(requireNonNullElse(situation.words, "\"rule\" : \"" + situation.rule + '"'));
+}
 
-  private static void checkHealthy(SoftAssertions softly, Outputs today) {
+private static void checkHealthy(SoftAssertions softly, Outputs today) {
     softly.assertThat(today.facts()).filteredOn(fact -> fact.contains(".findings[")).isEmpty();
     softly.assertThat(today.status.text() + today.doctor.text()).doesNotContain("docs/runbooks");
     softly
@@ -201,9 +201,5 @@ class DiagnosisAgreementIT {
                 .filter(start -> lost.stream().noneMatch(fact -> fact.startsWith(start))))
         .as("%s: declared differences that do not exist", situation)
         .isEmpty();
-    softly
-        .assertThat(situation.shown.stream().filter(fact -> !facts.contains(fact)))
-        .as("%s: missing output", situation)
-        .isEmpty();
-  }
+    }
 }

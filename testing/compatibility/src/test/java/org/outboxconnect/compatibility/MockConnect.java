@@ -1,5 +1,10 @@
 package org.outboxconnect.compatibility;
 
+import java.util.stream.Collectors;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeSet;
+import java.util.Set;
+import java.util.Map;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -11,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /**
- * The REST API of a worker that has at most one connector, in any state. It also accepts the
+ * The REST API of a worker whose connectors are in any state. It also accepts the
  * monitor's webhook.
  */
 final class MockConnect implements AutoCloseable {
@@ -24,12 +29,13 @@ final class MockConnect implements AutoCloseable {
 
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-  private volatile @Nullable ConnectorFile connector;
-  private volatile String connectorState = "RUNNING";
-  private volatile String taskState = "RUNNING";
-  private volatile boolean answers = true;
+  private final Map<String, Deployed> connectors = new ConcurrentSkipListMap<>();
+private final Set<String> names = new TreeSet<>();
+private volatile boolean answers = true;
 
-  MockConnect() throws IOException {
+  private record Deployed(ConnectorFile file, String state, String taskState) {}
+
+MockConnect() throws IOException {
     server.createContext("/", this::handle);
     server.start();
   }
@@ -38,20 +44,18 @@ final class MockConnect implements AutoCloseable {
     return "http://" + address();
   }
 
-  void create(ConnectorFile file) {
-    connector = file;
-  }
+  void create(ConnectorFile file) { names.add(file.name()); connectors.put(file.name(), new Deployed(file, "RUNNING", "RUNNING")); }
 
-  void delete() {
-    connector = null;
-  }
+/** The names of all connectors, including deleted ones. */
+Set<String> names() { return names; }
 
-  void setStates(String ofConnector, String ofTask) {
-    connectorState = ofConnector;
-    taskState = ofTask;
-  }
+void delete() { connectors.remove(CONNECTOR); }
 
-  /** Closes each connection without a response. It keeps its port, which another could take. */
+void setStates(String ofConnector, String ofTask) { setStates(CONNECTOR, ofConnector, ofTask); }
+
+void setStates(String name, String ofConnector, String ofTask) { connectors.compute(name, (key, old) -> new Deployed(old.file(), ofConnector, ofTask)); }
+
+/** Closes each connection without a response. It keeps its port, which another could take. */
   void stopAnswering() {
     answers = false;
   }
@@ -73,32 +77,32 @@ final class MockConnect implements AutoCloseable {
   }
 
   private @Nullable String resource(String path) {
-    ConnectorFile file = connector;
+    
     if (path.equals("/") || path.equals(WEBHOOK)) {
       return "{}";
     } else if (path.endsWith("/config/validate")) {
       return "{\"error_count\": 0, \"configs\": []}";
-    } else if (file == null) {
-      return path.equals("/connectors") ? "{}" : null;
-    }
-    return switch (path.replace("/connectors/" + CONNECTOR, "")) {
-      case "/connectors" ->
-          "{\"%s\": {\"info\": %s, \"status\": %s}}".formatted(CONNECTOR, file.json(), status());
-      case "/config" -> file.configJson();
-      case "/status" -> status();
-      case "/offsets" -> "{\"offsets\": []}";
-      case "/topics" -> "{\"%s\": {\"topics\": []}}".formatted(CONNECTOR);
-      default -> null;
-    };
-  }
+    } else if (path.equals("/connectors")) {
+return connectors.values().stream().map(each -> "\"%s\": {\"info\": %s, \"status\": %s}".formatted(each.file().name(), each.file().json(), status(each))).collect(Collectors.joining(", ", "{", "}"));
+}
+String[] parts = path.split("/", -1);
+Deployed connector = parts.length == 4 ? connectors.get(parts[2]) : null;
+return switch (connector == null ? "" : parts[3]) {
+ case "config" -> connector.file().configJson();
+ case "status" -> status(connector);
+ case "offsets" -> "{\"offsets\": []}";
+ case "topics" -> "{\"%s\": {\"topics\": []}}".formatted(parts[2]);
+ default -> null;
+};
+}
 
-  private String status() {
-    String trace = taskState.equals("FAILED") ? ", \"trace\": \"%s\"".formatted(TRACE) : "";
-    return """
+private String status(Deployed connector) {
+String trace = connector.taskState().equals("FAILED") ? ", \"trace\": \"%s\"".formatted(TRACE) : "";
+return """
     {"name": "%s", "type": "source", "connector": {"state": "%s", "worker_id": "%s"},
      "tasks": [{"id": 0, "state": "%s", "worker_id": "%s"%s}]}
     """
-        .formatted(CONNECTOR, connectorState, address(), taskState, address(), trace);
+        .formatted(connector.file().name(), connector.state(), address(), connector.taskState(), address(), trace);
   }
 
   private String address() {

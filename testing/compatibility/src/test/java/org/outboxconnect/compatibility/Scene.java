@@ -32,20 +32,24 @@ final class Scene {
   private static final Release RELEASE = Release.LATEST;
   private static final String DATABASE = "shop";
 
-  /** The version of the full installation. The other setups are always the released ones. */
-  enum Schema {
-    RELEASED,
-    CURRENT
-  }
+  /** The version of what is installed. */
+enum Schema {
+RELEASED,
+/** The full installation is current, and the presets and other setups are released. */
+CURRENT,
+/** Nothing is from a release. */
+ONLY_CURRENT
+}
 
-  final MockConnect connect = new MockConnect();
+final MockConnect connect = new MockConnect();
 
   private final PostgresServer server;
   private final Path folder;
   private final Schema schema;
   private final List<Connection> sessions = new ArrayList<>();
   private final Map<String, String> formerSettings = new HashMap<>();
-  private Database database;
+  private boolean usesConnect = true;
+private Database database;
   private String sqliteUrl;
   private Connection reader;
   private PGReplicationStream stream;
@@ -62,8 +66,8 @@ final class Scene {
     database = new Database(server.dataSource(DATABASE));
     run(script("admin/2_publication.sql"), script("admin/3_slot.sql"));
     run("SELECT outbox_set_relay('cdc')");
-    createConnector(RELEASE.path("connector-configs/outbox-cdc.json"));
-    connectToSlot();
+    connect.create(connector("outbox-cdc.json"));
+    connectToSlot("outbox");
     beat();
   }
 
@@ -80,7 +84,11 @@ final class Scene {
 
   private String script(String file) throws IOException {
     String path = "schema/" + file;
-    return Files.readString(schema == Schema.CURRENT ? Current.path(path) : RELEASE.path(path));
+    return Files.readString(schema == Schema.RELEASED ? RELEASE.path(path) : Current.path(path));
+}
+
+private Path file(String path) {
+return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
   }
 
   /** Creates the one-table setup, with a running connector. */
@@ -88,11 +96,11 @@ final class Scene {
     server.createDatabase(DATABASE);
     database = new Database(server.dataSource(DATABASE));
     run(
-        Files.readString(RELEASE.path("schema/one-table/outbox.sql"))
+        Files.readString(file("schema/one-table/outbox.sql"))
             .replace("my_service", "CURRENT_USER"),
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-    createConnector(RELEASE.path("connector-configs/outbox-one-table.json"));
-    connectToSlot();
+    connect.create(connector("outbox-one-table.json"));
+    connectToSlot("outbox");
   }
 
   /** Installs an outbox on SQLite, with a relay whose lease lasts for ten more minutes. */
@@ -102,7 +110,7 @@ final class Scene {
     source.setUrl(sqliteUrl);
     database = new Database(source);
     Outboxctl.Result result =
-        new Outboxctl(RELEASE.outboxctlJar(), environment()).run("install --yes");
+        new Outboxctl(schema == Schema.ONLY_CURRENT ? Current.outboxctlJar() : RELEASE.outboxctlJar(), environment()).run("install --yes");
     assertThat(result.exitCode()).as("%s", result).isZero();
     run(
         """
@@ -112,14 +120,25 @@ final class Scene {
         "INSERT INTO outbox_bucket (bucket, session_id) SELECT 0, session_id FROM outbox_relay");
   }
 
-  private void createConnector(Path preset) {
-    connect.create(
-        ConnectorFile.read(preset)
+  private ConnectorFile connector(String preset) {
+return ConnectorFile.read(file("connector-configs/" + preset))
             .with("database.hostname", server.host())
             .with("database.port", String.valueOf(server.port()))
             .with("database.dbname", DATABASE)
-            .with("database.user", server.user()));
-  }
+            .with("database.user", server.user());
+}
+
+/** Adds another service's one-table setup, with the table invoices, the publication billing, and the slot and the connector second. That connector reads the given publication. */
+void addOneTable(String publicationOfConnector) throws Exception {
+run("CREATE TABLE invoices (id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, created_at timestamptz, published_at timestamptz)",
+"CREATE PUBLICATION billing FOR TABLE invoices WITH (publish = 'insert')", "SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+connect.create(connector("outbox-one-table.json").named("second").with("topic.prefix", "billing").with("slot.name", "second").with("publication.name", publicationOfConnector));
+}
+
+void installInbox() throws Exception { run(script("install/inbox.sql")); }
+
+/** Keeps the address of Kafka Connect from all tools. */
+void hideConnect() { usesConnect = false; }
 
   void run(String... scripts) throws SQLException {
     database.execute(scripts);
@@ -145,7 +164,7 @@ final class Scene {
     }
   }
 
-  private void connectToSlot() throws SQLException {
+  void connectToSlot(String slot) throws SQLException {
     Properties login = new Properties();
     login.putAll(Map.of("user", server.user(), "password", server.password()));
     login.putAll(Map.of("replication", "database", "preferQueryMode", "simple"));
@@ -158,7 +177,7 @@ final class Scene {
             .getReplicationAPI()
             .replicationStream()
             .logical()
-            .withSlotName("outbox")
+            .withSlotName(slot)
             .withSlotOption("proto_version", 1)
             .withSlotOption("publication_names", "outbox")
             .start();
@@ -198,7 +217,7 @@ final class Scene {
             "PGDATABASE", DATABASE,
             "PGUSER", server.user(),
             "PGPASSWORD", server.password(),
-            "OUTBOXCTL_CONNECT", connect.url());
+            "OUTBOXCTL_CONNECT", usesConnect ? connect.url() : "");
   }
 
   /** Writes the monitor's configuration file, with the given entries of {@code thresholds}. */
@@ -211,20 +230,15 @@ final class Scene {
         webhooks: [{name: chat, url-file: '%s'}]
         """
             .formatted(port, thresholds, write("webhook", connect.url() + MockConnect.WEBHOOK));
-    String watched =
-        sqliteUrl != null
-            ? "servers: [{name: shop, url: '%s'}]".formatted(sqliteUrl)
-            : """
-            servers: [{name: shop, url: '%s', user: %s, password-file: '%s'}]
-            connect-clusters: [{name: main, urls: ['%s'], connectors: [{name: %s}]}]
-            """
-                .formatted(
-                    "jdbc:postgresql://%s:%d/%s".formatted(server.host(), server.port(), DATABASE),
-                    server.user(),
-                    write("password", server.password()),
-                    connect.url(),
-                    MockConnect.CONNECTOR);
-    return write("monitor-%d.yaml".formatted(port), common + watched);
+    String watched = "servers: [{name: shop, url: '%s'}]".formatted(sqliteUrl);
+if (sqliteUrl == null) {
+String url = "jdbc:postgresql://%s:%d/%s".formatted(server.host(), server.port(), DATABASE);
+watched = "servers: [{name: shop, url: '%s', user: %s, password-file: '%s'}]".formatted(url, server.user(), write("password", server.password()));
+}
+if (sqliteUrl == null && usesConnect) {
+watched += "\nconnect-clusters: [{name: main, urls: ['%s'], connectors: %s}]".formatted(connect.url(), connect.names().stream().map("{name: %s}"::formatted).toList());
+}
+return write("monitor-%d.yaml".formatted(port), common + watched);
   }
 
   private Path write(String name, String text) throws IOException {

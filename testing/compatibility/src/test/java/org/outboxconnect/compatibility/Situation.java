@@ -24,14 +24,13 @@ final class Situation {
   /** The condition that all tools must name; null if nothing is wrong. */
   @Nullable Condition kind;
 
-  /** A regular expression for that condition in the words of {@code status}. */
-  String statusWords = "";
 
-  /** The name under which {@code doctor} reports it. */
+
+  /** The name under which {@code status} and {@code doctor} report it. */
   String rule = "";
 
-  /** Its words in {@code doctor}, if that prints neither a rule nor a runbook for it. */
-  @Nullable String doctorWords;
+/** Their words for it, if it ends the command and so has no rule. */
+@Nullable String words;
 
   boolean isNewToMonitor;
   String thresholds = "";
@@ -79,21 +78,15 @@ final class Situation {
     return this;
   }
 
-  Situation is(Condition condition, String wordsOfStatus) {
-    kind = condition;
-    statusWords = wordsOfStatus;
-    rule = condition.rule();
-    return this;
-  }
+Situation is(Condition condition) { kind = condition; rule = condition.rule(); return this; }
 
-  /** Declares that {@code doctor} has a more specific rule than the catalogue. */
+  /** Declares that the commands have a more specific rule than the catalogue. */
   Situation withRule(String releasedRule) {
     rule = releasedRule;
     return this;
   }
 
-  Situation withoutRule(String wordsOfDoctor) {
-    doctorWords = wordsOfDoctor;
+  Situation withoutRule(String error) { words = error;
     return this;
   }
 

@@ -23,7 +23,23 @@ final class Situations {
         .flatMap(List::stream);
   }
 
-  private static List<Situation> healthy() {
+  /** The situations that need no release, and no trend. */
+static Stream<Situation> quick() {
+return Stream.of(healthy(), events(), connectors(), servers().subList(0, 1), mixed()).flatMap(List::stream);
+}
+
+/** The situations with several parts, in which the released commands miss the fault. */
+private static List<Situation> mixed() {
+Situation.Step stopSecond = scene -> scene.connect.setStates("second", "STOPPED", "UNASSIGNED");
+return List.of(
+oneTable("slot missing, beside an inbox").after(Scene::installInbox).after(Scene::disconnectFromSlot).after(DROP_SLOT).is(Condition.SLOT_MISSING),
+oneTable("slot missing, beside an inbox and another program's slot").after(Scene::installInbox).after(Scene::disconnectFromSlot).after(DROP_SLOT, "SELECT pg_create_logical_replication_slot('reports', 'pgoutput')").after(Scene::hideConnect).is(Condition.STATUS_UNKNOWN),
+oneTable("a second connector reads the first one's publication").after(scene -> scene.addOneTable("outbox")).after(scene -> scene.connectToSlot("second")).is(Condition.CONNECTOR_SKIPS_OUTBOX).showing("status.outboxes[public.invoices]"),
+cdc("beside a one-table setup whose connector is stopped").after(scene -> scene.addOneTable("billing")).after(stopSecond).is(Condition.CONNECTOR_STOPPED).showing("status.outboxes[public.invoices]"),
+cdc("beside a one-table setup whose connector is stopped, without Connect").after(scene -> scene.addOneTable("billing")).after(Scene::hideConnect).is(Condition.STATUS_UNKNOWN));
+}
+
+private static List<Situation> healthy() {
     return List.of(
         cdc("healthy")
             .showing(
@@ -37,12 +53,12 @@ final class Situations {
     return List.of(
         cdc("relay behind")
             .after(behind("10 minutes"))
-            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
+            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD),
         cdc("publish error ten seconds ago")
             .after(
                 "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
-            .is(Condition.PUBLISH_ERRORS, "TimeoutException")
-            .showing("status.exit=0", "doctor.exit=0"),
+            .is(Condition.PUBLISH_ERRORS)
+            .noLonger("status.exit=0", "doctor.exit=0"),
         cdc("parked event")
             .after(
                 """
@@ -51,20 +67,20 @@ final class Situations {
                 VALUES ('outbox', 1, 'outbox', gen_random_uuid(), pg_current_wal_lsn(), now(), 'order.events', 'parked',
                   'RecordTooLargeException', 1, '{}', '{}', '{}', 0)
                 """)
-            .is(Condition.EVENTS_PARKED, "are parked"),
+            .is(Condition.EVENTS_PARKED),
         cdc("quarantined events")
             .after("UPDATE outbox_registry SET quarantined_events = 2")
-            .is(Condition.EVENTS_QUARANTINED, "quarantined them"),
+            .is(Condition.EVENTS_QUARANTINED),
         cdc("dead letter")
             .after(
                 """
                 INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)
                 VALUES ('billing', 'order.events', 0, 0, 'failed', 3)
                 """)
-            .is(Condition.DEAD_LETTERS, "dead-lettered"),
+            .is(Condition.DEAD_LETTERS),
         cdc("possible gap")
             .after("SELECT outbox_note_gap('outbox', 'the database was restored')")
-            .is(Condition.POSSIBLE_GAP, "may have been lost|was restored"));
+            .is(Condition.POSSIBLE_GAP));
   }
 
   private static List<Situation> slots() {
@@ -72,31 +88,31 @@ final class Situations {
         cdc("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
-            .is(Condition.SLOT_MISSING, "slot .*does not exist")
+            .is(Condition.SLOT_MISSING)
             .onlyWarning(),
         cdc("slot lost")
             .after(Situations::invalidateSlot)
-            .is(Condition.SLOT_LOST, "invalidated")
+            .is(Condition.SLOT_LOST)
             .onlyWarning(),
         cdc("slot inactive for ten minutes")
             .after(Scene::disconnectFromSlot)
             .after(behind("10 minutes"))
-            .is(Condition.NO_CONSUMER, "(?i)no connector is (reading|connected to) the slot"),
+            .is(Condition.NO_CONSUMER),
         cdc("publication without inserts")
             .after("ALTER PUBLICATION outbox SET (publish = 'update')")
-            .is(Condition.PUBLICATION_WRONG, "does not publish all inserts")
+            .is(Condition.PUBLICATION_WRONG)
             .onlyWarning(),
         cdc("publication without the heartbeat table")
             .after("ALTER PUBLICATION outbox DROP TABLE outbox_heartbeat")
-            .is(Condition.NEEDS_REPAIR, "lacks outbox_heartbeat"),
+            .is(Condition.NEEDS_REPAIR),
         oneTable("slot inactive")
             .after(Scene::disconnectFromSlot)
             .withThresholds("inactive-warning: 1s")
-            .is(Condition.NO_CONSUMER, "no connector is reading the slot"),
+            .is(Condition.NO_CONSUMER),
         oneTable("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
-            .is(Condition.SLOT_MISSING, "slot does not exist")
+            .is(Condition.SLOT_MISSING)
             .showing("check=CRITICAL"));
   }
 
@@ -104,44 +120,44 @@ final class Situations {
     return List.of(
         cdc("only synchronous standby down")
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
-            .is(Condition.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
-            .withoutRule("The monitor's rules find standby-blocks-commits")
-            .showing("status.exit=1", "doctor.exit=0", "check=CRITICAL"),
+            .is(Condition.STANDBY_BLOCKS_COMMITS)
+            
+            .showing("check=CRITICAL").noLonger("doctor.exit=0"),
         cdc("standby that holds the slot back")
             .after("SELECT pg_create_physical_replication_slot('replica', true)")
             .after(scene -> scene.set("synchronized_standby_slots", "replica"))
             .after(WRITE)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m")
-            .is(Condition.LAGGING, "slot waits for .replica.")
+            .is(Condition.LAGGING)
             .withRule("standby-blocks-slot"),
         cdc("long transaction near the slot's limit")
             .after(Situations::pinWal)
             .repeating(Scene::beat)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m, transaction-warning: 2s")
-            .is(Condition.TRANSACTION_PINNED, "nightly-import"));
+            .is(Condition.TRANSACTION_PINNED));
   }
 
   private static List<Situation> connectors() {
     return List.of(
         cdc("connector paused")
             .after(scene -> scene.connect.setStates("PAUSED", "PAUSED"))
-            .is(Condition.CONNECTOR_STOPPED, "is PAUSED"),
+            .is(Condition.CONNECTOR_STOPPED),
         cdc("connector unassigned")
             .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
             .after(Scene::disconnectFromSlot)
-            .is(Condition.CONNECTOR_STOPPED, "is UNASSIGNED")
+            .is(Condition.CONNECTOR_STOPPED)
             .showing("check=WARNING"),
         cdc("task failed")
             .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
             .after(Scene::disconnectFromSlot)
-            .is(Condition.TASK_FAILED, "is FAILED|has failed"),
+            .is(Condition.TASK_FAILED),
         cdc("connector missing")
             .after(scene -> scene.connect.delete())
             .after(Scene::disconnectFromSlot)
-            .is(Condition.CONNECTOR_MISSING, "no connector"),
+            .is(Condition.CONNECTOR_MISSING),
         cdc("Connect unreachable")
             .after(scene -> scene.connect.stopAnswering())
-            .is(Condition.CONNECT_UNREACHABLE, "Cannot reach Kafka Connect")
+            .is(Condition.CONNECT_UNREACHABLE)
             .withoutRule("Cannot reach Kafka Connect")
             .showing("status.exit=3", "doctor.exit=3"));
   }
@@ -150,24 +166,24 @@ final class Situations {
     return List.of(
         sqlite("idle, and the relay ended ten minutes ago")
             .after("UPDATE outbox_relay SET expires_at = (unixepoch() - 600) * 1000000")
-            .is(Condition.NO_RELAY, "(?i)no relay is polling")
+            .is(Condition.NO_RELAY)
             .showing("status.exit=1", "check=WARNING"),
         sqlite("publish error ten seconds ago")
             .after(
                 "REPLACE INTO outbox_state (id, publish_errors, last_error, last_error_at) VALUES (1, 1, 'TimeoutException', (unixepoch() - 10) * 1000000)")
-            .is(Condition.PUBLISH_ERRORS, "TimeoutException")
-            .showing("status.exit=0", "doctor.exit=0"),
+            .is(Condition.PUBLISH_ERRORS)
+            .noLonger("status.exit=0", "doctor.exit=0"),
         sqlite("relay behind")
             .after(
                 """
                 INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
                 VALUES ('00000000-0000-0000-0000-000000000002', 'order', '1', 'Placed', '{}', (unixepoch() - 600) * 1000000)
                 """)
-            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
+            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD),
         sqlite("index dropped")
             .after("DROP INDEX outbox_unpublished")
-            .is(Condition.SERVER_UNREACHABLE, "outbox_unpublished") // every poll fails
-            .withRule("statement-rejected"));
+            .is(Condition.SERVER_UNREACHABLE) // every poll fails
+            .withoutRule("outbox_unpublished"));
   }
 
   /** Makes the last heartbeat that the relay has delivered this old. */

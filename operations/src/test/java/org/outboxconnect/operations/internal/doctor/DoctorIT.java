@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.Operator;
-import org.outboxconnect.operations.internal.server.MonitorView;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
@@ -29,7 +29,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 @Tag("extended")
 class DoctorIT {
 
-  private static final String NO_FINDINGS = "Not checked. " + MonitorView.TRENDS + "No findings.";
+  private static final String NO_FINDINGS = "Not checked. " + Snapshot.TRENDS + "No findings.";
 
   @RegisterExtension final Installation shop = new Installation();
   private final Operator operator = new Operator(shop);

@@ -16,7 +16,7 @@ public final class Judgements {
       List<Judgement.Evidence> evidence,
       String cause,
       List<String> actions) {
-    return new Judgement(verdict, severity, evidence, cause, actions, kindOf(verdict), cause);
+    return new Judgement(verdict, severity, evidence, cause, actions.stream().map(Action::text).toList(), kindOf(verdict), cause);
   }
 
   private static @Nullable Condition kindOf(Verdict verdict) {

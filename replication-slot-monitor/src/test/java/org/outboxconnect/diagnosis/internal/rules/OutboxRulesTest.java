@@ -123,7 +123,7 @@ class OutboxRulesTest {
             "",
             null);
 
-    Lateness late =
+    Diagnosis late =
         new OutboxRules(
                 outbox,
                 Duration.ofSeconds(61),
@@ -131,7 +131,7 @@ class OutboxRulesTest {
                 Thresholds.DEFAULTS,
                 connector,
                 Commands.UNKNOWN.of(connector))
-            .summary();
+            .diagnoses().get(0);
 
     assertThat(String.join(" ", late.actions()))
         .contains("`curl -X PUT http://worker:8083/connectors/shop%2Forders%201/resume`")

@@ -26,7 +26,7 @@ class SpillVerdictsTest {
     scene.look.cap(1_024 * MB);
     assertThat(scene.run(LONG, Scene.NOBODY).judgement().actions())
         .last()
-        .isEqualTo(Commands.SPILL + "`outboxctl spill --outbox public.outbox`");
+        .isEqualTo("To release the slot's WAL meanwhile without losing events, run `outboxctl spill --outbox public.outbox`");
 
     scene.look.relay = late("unknown");
     assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);

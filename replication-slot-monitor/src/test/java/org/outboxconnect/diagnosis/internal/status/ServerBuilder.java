@@ -174,7 +174,7 @@ public final class ServerBuilder {
             false,
             Discovery.NONE.outboxes(),
             Reading.known(
-                List.of(new DeadLetters("public", consumer, count, Duration.ofMinutes(20)))),
+                List.of(new DeadLetters("public", consumer, count, Duration.ofMinutes(20), false))),
             null);
     return this;
   }

@@ -52,7 +52,7 @@ final class Polls {
   static Finding finding(Subject subject, String kind, Severity severity, String cause) {
     return new Finding(
         subject,
-        Diagnosis.of(Condition.valueOf(kind.toUpperCase(Locale.ROOT)), severity, cause),
+        new Diagnosis(Condition.valueOf(kind.toUpperCase(Locale.ROOT)), severity, cause, List.of()),
         null,
         null);
   }

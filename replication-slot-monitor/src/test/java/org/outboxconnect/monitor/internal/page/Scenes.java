@@ -42,7 +42,7 @@ final class Scenes {
   static MonitorStatus stalled() {
     RelayStatus.Errors errors =
         new RelayStatus.Errors(13, "TimeoutException", Duration.ofSeconds(20));
-    DeadLetters rows = new DeadLetters("public", "shipping", 17, Duration.ofHours(2));
+    DeadLetters rows = new DeadLetters("public", "shipping", 17, Duration.ofHours(2), false);
     return scene(row(Duration.ofMinutes(8), 5, errors), List.of(rows), "PAUSED");
   }
 
