@@ -212,4 +212,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A build without tests, such as a release, does not have this jar. -->
+    <profile>
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.outboxconnect</groupId>
+          <artifactId>outbox-diagnosis</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -3,6 +3,7 @@ package org.outboxconnect.monitor;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;

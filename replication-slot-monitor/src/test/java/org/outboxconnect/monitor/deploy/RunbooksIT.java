@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.monitor.Sql;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
-import org.outboxconnect.monitor.Look;
 
 class FlatRecordTest {
 

@@ -2,11 +2,11 @@ package org.outboxconnect.monitor.replay;
 
 import java.sql.Connection;
 import java.util.List;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** Two hours in which nobody should be called: one scene after the other on one server. */

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.diagnosis.ChangedThresholds;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
-import org.outboxconnect.monitor.ChangedThresholds;
 
 /**
  * Nobody is called in healthy operation, and not louder than need be in strained operation: samples

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
@@ -13,7 +14,6 @@ import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
-import org.outboxconnect.monitor.Look;
 
 /** Plays the recording to the core: what is said in which scene. */
 final class Replay {

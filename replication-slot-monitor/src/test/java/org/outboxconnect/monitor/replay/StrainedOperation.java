@@ -1,7 +1,7 @@
 package org.outboxconnect.monitor.replay;
 
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 
 /** Scenes in which somebody should know, or be called, but not louder than that. */
 final class StrainedOperation {

@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.stack.process.Wait;
 
 /** A consumer is connected and confirms nothing, or Kafka Connect calls it well. */

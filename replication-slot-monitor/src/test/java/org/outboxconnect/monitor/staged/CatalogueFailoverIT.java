@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
 
 /** A failover to a standby that has no copy of the slot. */

@@ -2,20 +2,20 @@ package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.outboxconnect.monitor.ChangedThresholds.with;
+import static org.outboxconnect.diagnosis.ChangedThresholds.with;
 
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.forecast.Limit;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
 
 /** Nobody consumes. */

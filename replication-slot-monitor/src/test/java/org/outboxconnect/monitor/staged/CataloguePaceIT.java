@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
 import org.outboxconnect.stack.process.Wait;
 

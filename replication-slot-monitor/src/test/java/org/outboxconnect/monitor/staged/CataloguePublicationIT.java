@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.stack.process.Wait;
 
 /** The publication doesn't publish what it should. */

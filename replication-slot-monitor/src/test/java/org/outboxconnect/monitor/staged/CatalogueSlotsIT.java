@@ -1,22 +1,22 @@
 package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.monitor.ChangedThresholds.with;
-import static org.outboxconnect.monitor.Scene.says;
+import static org.outboxconnect.diagnosis.ChangedThresholds.with;
+import static org.outboxconnect.diagnosis.Scene.says;
 
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
 import org.outboxconnect.stack.process.Wait;
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.outboxconnect.diagnosis.Scene;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
-import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.Stage;
 
 /**

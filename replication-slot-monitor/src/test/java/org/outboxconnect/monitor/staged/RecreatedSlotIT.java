@@ -1,8 +1,8 @@
 package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.diagnosis.Scene.says;
 import static org.outboxconnect.diagnosis.internal.rules.Severity.CRITICAL;
-import static org.outboxconnect.monitor.Scene.says;
 
 import java.sql.Connection;
 import java.time.Duration;
@@ -10,12 +10,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;

@@ -1,19 +1,19 @@
 package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.diagnosis.Scene.says;
 import static org.outboxconnect.diagnosis.internal.rules.Severity.OK;
 import static org.outboxconnect.diagnosis.internal.rules.Severity.WARNING;
-import static org.outboxconnect.monitor.Scene.says;
 
 import java.sql.SQLException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
 
 /** Slots that are well, or soon are not, on a real server, and what the core says of them. */

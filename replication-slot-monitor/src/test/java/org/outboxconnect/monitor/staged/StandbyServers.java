@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
-import org.outboxconnect.monitor.Sql;
+import org.outboxconnect.diagnosis.Sql;
 import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.monitor.StagePlan;
 import org.outboxconnect.stack.postgres.PostgresServer;

@@ -29,7 +29,6 @@ import org.outboxconnect.stack.process.FreePorts;
  * Situations}. They must also say everything that the tools of the latest release say there, except
  * what the situation withdraws.
  */
-
 class DiagnosisAgreementIT {
 
   static final Duration POLL = Duration.ofMillis(50);
@@ -40,9 +39,7 @@ class DiagnosisAgreementIT {
   /** Not the shared server, because situations change its settings and leave a template. */
   private static PostgresServer server;
 
-private static LiveMonitor releasedMonitor;
-
-
+  private static LiveMonitor releasedMonitor;
 
   /**
    * The released facts that the changelog lists as removed, and a slot's lag, which the monitor
@@ -64,7 +61,7 @@ private static LiveMonitor releasedMonitor;
 
   @BeforeAll
   static void startServer() throws Exception {
-    
+
     server = PostgresServer.builder().setting("autovacuum", "off").start(Servers.FOLDER);
   }
 
@@ -76,21 +73,30 @@ private static LiveMonitor releasedMonitor;
   }
 
   @Tag("ci")
-@ParameterizedTest(name = "{0}")
-@MethodSource("org.outboxconnect.compatibility.Situations#quick")
-void should_agree_when_in_a_situation(Situation situation, @TempDir Path folder) throws Exception {
-observe(situation, new Scene(server, folder, Scene.Schema.ONLY_CURRENT), Current.outboxctlJar(), LiveMonitor.current(), today -> assertSoftly(softly -> checkAgreement(softly, situation, today)));
-}
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("org.outboxconnect.compatibility.Situations#quick")
+  void should_agree_when_in_a_situation(Situation situation, @TempDir Path folder)
+      throws Exception {
+    observe(
+        situation,
+        new Scene(server, folder, Scene.Schema.ONLY_CURRENT),
+        Current.outboxctlJar(),
+        LiveMonitor.current(),
+        today -> assertSoftly(softly -> checkAgreement(softly, situation, today)));
+  }
 
-@Tag("extended")
-@ParameterizedTest(name = "{0}")
+  @Tag("extended")
+  @ParameterizedTest(name = "{0}")
   @MethodSource("org.outboxconnect.compatibility.Situations#all")
   void should_agree_and_keep_the_released_output_when_in_a_situation(
       Situation situation, @TempDir Path releasedFolder, @TempDir Path currentFolder)
       throws Exception {
     RELEASE.assumeBuilt();
-if (releasedMonitor == null) { releasedMonitor = LiveMonitor.released(RELEASE); }
-Outputs earlier = observe(
+    if (releasedMonitor == null) {
+      releasedMonitor = LiveMonitor.released(RELEASE);
+    }
+    Outputs earlier =
+        observe(
             situation,
             new Scene(server, releasedFolder, Scene.Schema.RELEASED),
             RELEASE.outboxctlJar(),
@@ -154,8 +160,11 @@ Outputs earlier = observe(
   }
 
   private static void checkAgreement(SoftAssertions softly, Situation situation, Outputs today) {
-    softly.assertThat(situation.shown.stream().filter(fact -> !today.facts().contains(fact))).as("%s: missing output", situation).isEmpty();
-Condition kind = situation.kind;
+    softly
+        .assertThat(situation.shown.stream().filter(fact -> !today.facts().contains(fact)))
+        .as("%s: missing output", situation)
+        .isEmpty();
+    Condition kind = situation.kind;
     if (kind == null) {
       checkHealthy(softly, today);
       return;
@@ -164,12 +173,21 @@ Condition kind = situation.kind;
         .assertThat(finds(today.monitor, kind))
         .as("%s: the monitor names %s in %s", situation, kind.label(), today.monitor.text())
         .isTrue();
-    softly.assertThat(today.facts()).as("%s: exit codes", situation).doesNotContain("status.exit=0", "doctor.exit=0");
-softly.assertThat(today.status.text()).as("%s: status names the condition", situation).contains(requireNonNullElse(situation.words, "(" + situation.rule + ")"));
-softly.assertThat(today.doctor.text()).as("%s: doctor names the condition", situation).contains(requireNonNullElse(situation.words, "\"rule\" : \"" + situation.rule + '"'));
-}
+    softly
+        .assertThat(today.facts())
+        .as("%s: exit codes", situation)
+        .doesNotContain("status.exit=0", "doctor.exit=0");
+    softly
+        .assertThat(today.status.text())
+        .as("%s: status names the condition", situation)
+        .contains(requireNonNullElse(situation.words, "(" + situation.rule + ")"));
+    softly
+        .assertThat(today.doctor.text())
+        .as("%s: doctor names the condition", situation)
+        .contains(requireNonNullElse(situation.words, "\"rule\" : \"" + situation.rule + '"'));
+  }
 
-private static void checkHealthy(SoftAssertions softly, Outputs today) {
+  private static void checkHealthy(SoftAssertions softly, Outputs today) {
     softly.assertThat(today.facts()).filteredOn(fact -> fact.contains(".findings[")).isEmpty();
     softly.assertThat(today.status.text() + today.doctor.text()).doesNotContain("docs/runbooks");
     softly
@@ -201,5 +219,5 @@ private static void checkHealthy(SoftAssertions softly, Outputs today) {
                 .filter(start -> lost.stream().noneMatch(fact -> fact.startsWith(start))))
         .as("%s: declared differences that do not exist", situation)
         .isEmpty();
-    }
+  }
 }

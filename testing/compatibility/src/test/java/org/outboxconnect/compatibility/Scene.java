@@ -33,15 +33,15 @@ final class Scene {
   private static final String DATABASE = "shop";
 
   /** The version of what is installed. */
-enum Schema {
-RELEASED,
-/** The full installation is current, and the presets and other setups are released. */
-CURRENT,
-/** Nothing is from a release. */
-ONLY_CURRENT
-}
+  enum Schema {
+    RELEASED,
+    /** The full installation is current, and the presets and other setups are released. */
+    CURRENT,
+    /** Nothing is from a release. */
+    ONLY_CURRENT
+  }
 
-final MockConnect connect = new MockConnect();
+  final MockConnect connect = new MockConnect();
 
   private final PostgresServer server;
   private final Path folder;
@@ -49,7 +49,7 @@ final MockConnect connect = new MockConnect();
   private final List<Connection> sessions = new ArrayList<>();
   private final Map<String, String> formerSettings = new HashMap<>();
   private boolean usesConnect = true;
-private Database database;
+  private Database database;
   private String sqliteUrl;
   private Connection reader;
   private PGReplicationStream stream;
@@ -85,10 +85,10 @@ private Database database;
   private String script(String file) throws IOException {
     String path = "schema/" + file;
     return Files.readString(schema == Schema.RELEASED ? RELEASE.path(path) : Current.path(path));
-}
+  }
 
-private Path file(String path) {
-return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
+  private Path file(String path) {
+    return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
   }
 
   /** Creates the one-table setup, with a running connector. */
@@ -96,8 +96,7 @@ return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
     server.createDatabase(DATABASE);
     database = new Database(server.dataSource(DATABASE));
     run(
-        Files.readString(file("schema/one-table/outbox.sql"))
-            .replace("my_service", "CURRENT_USER"),
+        Files.readString(file("schema/one-table/outbox.sql")).replace("my_service", "CURRENT_USER"),
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     connect.create(connector("outbox-one-table.json"));
     connectToSlot("outbox");
@@ -110,7 +109,10 @@ return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
     source.setUrl(sqliteUrl);
     database = new Database(source);
     Outboxctl.Result result =
-        new Outboxctl(schema == Schema.ONLY_CURRENT ? Current.outboxctlJar() : RELEASE.outboxctlJar(), environment()).run("install --yes");
+        new Outboxctl(
+                schema == Schema.ONLY_CURRENT ? Current.outboxctlJar() : RELEASE.outboxctlJar(),
+                environment())
+            .run("install --yes");
     assertThat(result.exitCode()).as("%s", result).isZero();
     run(
         """
@@ -121,24 +123,38 @@ return schema == Schema.ONLY_CURRENT ? Current.path(path) : RELEASE.path(path);
   }
 
   private ConnectorFile connector(String preset) {
-return ConnectorFile.read(file("connector-configs/" + preset))
-            .with("database.hostname", server.host())
-            .with("database.port", String.valueOf(server.port()))
-            .with("database.dbname", DATABASE)
-            .with("database.user", server.user());
-}
+    return ConnectorFile.read(file("connector-configs/" + preset))
+        .with("database.hostname", server.host())
+        .with("database.port", String.valueOf(server.port()))
+        .with("database.dbname", DATABASE)
+        .with("database.user", server.user());
+  }
 
-/** Adds another service's one-table setup, with the table invoices, the publication billing, and the slot and the connector second. That connector reads the given publication. */
-void addOneTable(String publicationOfConnector) throws Exception {
-run("CREATE TABLE invoices (id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, created_at timestamptz, published_at timestamptz)",
-"CREATE PUBLICATION billing FOR TABLE invoices WITH (publish = 'insert')", "SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
-connect.create(connector("outbox-one-table.json").named("second").with("topic.prefix", "billing").with("slot.name", "second").with("publication.name", publicationOfConnector));
-}
+  /**
+   * Adds another service's one-table setup, with the table invoices, the publication billing, and
+   * the slot and the connector second. That connector reads the given publication.
+   */
+  void addOneTable(String publicationOfConnector) throws Exception {
+    run(
+        "CREATE TABLE invoices (id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, created_at timestamptz, published_at timestamptz)",
+        "CREATE PUBLICATION billing FOR TABLE invoices WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+    connect.create(
+        connector("outbox-one-table.json")
+            .named("second")
+            .with("topic.prefix", "billing")
+            .with("slot.name", "second")
+            .with("publication.name", publicationOfConnector));
+  }
 
-void installInbox() throws Exception { run(script("install/inbox.sql")); }
+  void installInbox() throws Exception {
+    run(script("install/inbox.sql"));
+  }
 
-/** Keeps the address of Kafka Connect from all tools. */
-void hideConnect() { usesConnect = false; }
+  /** Keeps the address of Kafka Connect from all tools. */
+  void hideConnect() {
+    usesConnect = false;
+  }
 
   void run(String... scripts) throws SQLException {
     database.execute(scripts);
@@ -231,14 +247,19 @@ void hideConnect() { usesConnect = false; }
         """
             .formatted(port, thresholds, write("webhook", connect.url() + MockConnect.WEBHOOK));
     String watched = "servers: [{name: shop, url: '%s'}]".formatted(sqliteUrl);
-if (sqliteUrl == null) {
-String url = "jdbc:postgresql://%s:%d/%s".formatted(server.host(), server.port(), DATABASE);
-watched = "servers: [{name: shop, url: '%s', user: %s, password-file: '%s'}]".formatted(url, server.user(), write("password", server.password()));
-}
-if (sqliteUrl == null && usesConnect) {
-watched += "\nconnect-clusters: [{name: main, urls: ['%s'], connectors: %s}]".formatted(connect.url(), connect.names().stream().map("{name: %s}"::formatted).toList());
-}
-return write("monitor-%d.yaml".formatted(port), common + watched);
+    if (sqliteUrl == null) {
+      String url = "jdbc:postgresql://%s:%d/%s".formatted(server.host(), server.port(), DATABASE);
+      watched =
+          "servers: [{name: shop, url: '%s', user: %s, password-file: '%s'}]"
+              .formatted(url, server.user(), write("password", server.password()));
+    }
+    if (sqliteUrl == null && usesConnect) {
+      watched +=
+          "\nconnect-clusters: [{name: main, urls: ['%s'], connectors: %s}]"
+              .formatted(
+                  connect.url(), connect.names().stream().map("{name: %s}"::formatted).toList());
+    }
+    return write("monitor-%d.yaml".formatted(port), common + watched);
   }
 
   private Path write(String name, String text) throws IOException {

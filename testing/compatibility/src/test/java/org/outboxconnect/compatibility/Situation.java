@@ -24,13 +24,11 @@ final class Situation {
   /** The condition that all tools must name; null if nothing is wrong. */
   @Nullable Condition kind;
 
-
-
   /** The name under which {@code status} and {@code doctor} report it. */
   String rule = "";
 
-/** Their words for it, if it ends the command and so has no rule. */
-@Nullable String words;
+  /** Their words for it, if it ends the command and so has no rule. */
+  @Nullable String words;
 
   boolean isNewToMonitor;
   String thresholds = "";
@@ -78,7 +76,11 @@ final class Situation {
     return this;
   }
 
-Situation is(Condition condition) { kind = condition; rule = condition.rule(); return this; }
+  Situation is(Condition condition) {
+    kind = condition;
+    rule = condition.rule();
+    return this;
+  }
 
   /** Declares that the commands have a more specific rule than the catalogue. */
   Situation withRule(String releasedRule) {
@@ -86,7 +88,8 @@ Situation is(Condition condition) { kind = condition; rule = condition.rule(); r
     return this;
   }
 
-  Situation withoutRule(String error) { words = error;
+  Situation withoutRule(String error) {
+    words = error;
     return this;
   }
 

@@ -24,22 +24,43 @@ final class Situations {
   }
 
   /** The situations that need no release, and no trend. */
-static Stream<Situation> quick() {
-return Stream.of(healthy(), events(), connectors(), servers().subList(0, 1), mixed()).flatMap(List::stream);
-}
+  static Stream<Situation> quick() {
+    return Stream.of(healthy(), events(), connectors(), servers().subList(0, 1), mixed())
+        .flatMap(List::stream);
+  }
 
-/** The situations with several parts, in which the released commands miss the fault. */
-private static List<Situation> mixed() {
-Situation.Step stopSecond = scene -> scene.connect.setStates("second", "STOPPED", "UNASSIGNED");
-return List.of(
-oneTable("slot missing, beside an inbox").after(Scene::installInbox).after(Scene::disconnectFromSlot).after(DROP_SLOT).is(Condition.SLOT_MISSING),
-oneTable("slot missing, beside an inbox and another program's slot").after(Scene::installInbox).after(Scene::disconnectFromSlot).after(DROP_SLOT, "SELECT pg_create_logical_replication_slot('reports', 'pgoutput')").after(Scene::hideConnect).is(Condition.STATUS_UNKNOWN),
-oneTable("a second connector reads the first one's publication").after(scene -> scene.addOneTable("outbox")).after(scene -> scene.connectToSlot("second")).is(Condition.CONNECTOR_SKIPS_OUTBOX).showing("status.outboxes[public.invoices]"),
-cdc("beside a one-table setup whose connector is stopped").after(scene -> scene.addOneTable("billing")).after(stopSecond).is(Condition.CONNECTOR_STOPPED).showing("status.outboxes[public.invoices]"),
-cdc("beside a one-table setup whose connector is stopped, without Connect").after(scene -> scene.addOneTable("billing")).after(Scene::hideConnect).is(Condition.STATUS_UNKNOWN));
-}
+  /** The situations with several parts, in which the released commands miss the fault. */
+  private static List<Situation> mixed() {
+    Situation.Step stopSecond = scene -> scene.connect.setStates("second", "STOPPED", "UNASSIGNED");
+    return List.of(
+        oneTable("slot missing, beside an inbox")
+            .after(Scene::installInbox)
+            .after(Scene::disconnectFromSlot)
+            .after(DROP_SLOT)
+            .is(Condition.SLOT_MISSING),
+        oneTable("slot missing, beside an inbox and another program's slot")
+            .after(Scene::installInbox)
+            .after(Scene::disconnectFromSlot)
+            .after(DROP_SLOT, "SELECT pg_create_logical_replication_slot('reports', 'pgoutput')")
+            .after(Scene::hideConnect)
+            .is(Condition.STATUS_UNKNOWN),
+        oneTable("a second connector reads the first one's publication")
+            .after(scene -> scene.addOneTable("outbox"))
+            .after(scene -> scene.connectToSlot("second"))
+            .is(Condition.CONNECTOR_SKIPS_OUTBOX)
+            .showing("status.outboxes[public.invoices]"),
+        cdc("beside a one-table setup whose connector is stopped")
+            .after(scene -> scene.addOneTable("billing"))
+            .after(stopSecond)
+            .is(Condition.CONNECTOR_STOPPED)
+            .showing("status.outboxes[public.invoices]"),
+        cdc("beside a one-table setup whose connector is stopped, without Connect")
+            .after(scene -> scene.addOneTable("billing"))
+            .after(Scene::hideConnect)
+            .is(Condition.STATUS_UNKNOWN));
+  }
 
-private static List<Situation> healthy() {
+  private static List<Situation> healthy() {
     return List.of(
         cdc("healthy")
             .showing(
@@ -51,9 +72,7 @@ private static List<Situation> healthy() {
 
   private static List<Situation> events() {
     return List.of(
-        cdc("relay behind")
-            .after(behind("10 minutes"))
-            .is(Condition.OLDEST_UNPUBLISHED_TOO_OLD),
+        cdc("relay behind").after(behind("10 minutes")).is(Condition.OLDEST_UNPUBLISHED_TOO_OLD),
         cdc("publish error ten seconds ago")
             .after(
                 "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
@@ -90,10 +109,7 @@ private static List<Situation> healthy() {
             .after(DROP_SLOT)
             .is(Condition.SLOT_MISSING)
             .onlyWarning(),
-        cdc("slot lost")
-            .after(Situations::invalidateSlot)
-            .is(Condition.SLOT_LOST)
-            .onlyWarning(),
+        cdc("slot lost").after(Situations::invalidateSlot).is(Condition.SLOT_LOST).onlyWarning(),
         cdc("slot inactive for ten minutes")
             .after(Scene::disconnectFromSlot)
             .after(behind("10 minutes"))
@@ -121,8 +137,8 @@ private static List<Situation> healthy() {
         cdc("only synchronous standby down")
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
             .is(Condition.STANDBY_BLOCKS_COMMITS)
-            
-            .showing("check=CRITICAL").noLonger("doctor.exit=0"),
+            .showing("check=CRITICAL")
+            .noLonger("doctor.exit=0"),
         cdc("standby that holds the slot back")
             .after("SELECT pg_create_physical_replication_slot('replica', true)")
             .after(scene -> scene.set("synchronized_standby_slots", "replica"))

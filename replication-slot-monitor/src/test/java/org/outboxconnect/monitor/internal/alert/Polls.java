@@ -7,7 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.rules.Absence;
+import org.outboxconnect.diagnosis.internal.rules.Action;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
@@ -29,7 +31,6 @@ import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.status.Subject;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
-import org.outboxconnect.monitor.Look;
 
 /** Polls of one server, each 15 seconds after the last, and the status that they leave. */
 final class Polls {
@@ -62,7 +63,7 @@ final class Polls {
   }
 
   static SlotAssessment slot(String name, Verdict verdict, Severity severity) {
-    List<String> actions = List.of("First", "Second", "Third");
+    List<Action> actions = Action.texts("First", "Second", "Third");
     Judgement judgement =
         Judgements.of(verdict, severity, List.of(), "Because of <tests> & more", actions);
     return new SlotAssessment(

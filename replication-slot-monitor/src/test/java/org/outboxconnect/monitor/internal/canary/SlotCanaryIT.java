@@ -10,14 +10,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.diagnosis.Consumer;
+import org.outboxconnect.diagnosis.Consumer.Manner;
+import org.outboxconnect.diagnosis.Sql;
+import org.outboxconnect.diagnosis.WatchedServer;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.CanaryStatus;
-import org.outboxconnect.monitor.Consumer;
-import org.outboxconnect.monitor.Consumer.Manner;
-import org.outboxconnect.monitor.Sql;
-import org.outboxconnect.monitor.WatchedServer;
 import org.outboxconnect.monitor.internal.config.CanaryConfig;
 import org.outboxconnect.stack.process.Wait;
 

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.status.CanaryStatus;
-import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.internal.config.CanaryConfig;
 
 class SlotCanaryTest {

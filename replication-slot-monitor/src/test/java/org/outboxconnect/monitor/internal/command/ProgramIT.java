@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.outboxconnect.monitor.Sql;
-import org.outboxconnect.monitor.WatchedServer;
+import org.outboxconnect.diagnosis.Sql;
+import org.outboxconnect.diagnosis.WatchedServer;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.Wait;
 

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.outboxconnect.diagnosis.Look;
+import org.outboxconnect.diagnosis.Scene;
 import org.outboxconnect.diagnosis.internal.history.SlotHistory;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
@@ -20,8 +22,6 @@ import org.outboxconnect.diagnosis.internal.status.OutboxStatuses;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
-import org.outboxconnect.monitor.Look;
-import org.outboxconnect.monitor.Scene;
 
 /** What the monitor knows in a test, made of scenes that the real rules have judged. */
 final class Statuses {

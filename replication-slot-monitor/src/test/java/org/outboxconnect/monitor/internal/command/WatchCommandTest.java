@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
-import org.outboxconnect.monitor.Look;
 import org.outboxconnect.stack.process.Wait;
 
 class WatchCommandTest {

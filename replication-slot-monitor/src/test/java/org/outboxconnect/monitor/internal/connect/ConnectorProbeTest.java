@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.OtherDigits;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
@@ -22,7 +23,6 @@ import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.thread.SmallThreads;
-import org.outboxconnect.monitor.OtherDigits;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Restart;
 
 /** What a real worker can't be made to say; the rest is in {@link ConnectIT}. */

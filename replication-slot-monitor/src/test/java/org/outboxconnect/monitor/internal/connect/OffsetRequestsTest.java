@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.diagnosis.Look;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
-import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
 
 /** Checks when the monitor requests offsets, for each of which a worker logs about 200 lines. */

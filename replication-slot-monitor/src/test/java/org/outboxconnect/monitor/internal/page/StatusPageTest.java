@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.diagnosis.OtherDigits;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.status.Finding;
@@ -20,7 +21,6 @@ import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerBuilder;
 import org.outboxconnect.diagnosis.internal.status.SlotBuilder;
 import org.outboxconnect.diagnosis.internal.status.Statuses;
-import org.outboxconnect.monitor.OtherDigits;
 
 class StatusPageTest {
 
@@ -115,6 +115,18 @@ class StatusPageTest {
         .doesNotContain("finding info stale");
     assertThat(page(aServer("db").with(slot).seenAgo(Duration.ofHours(1))))
         .contains("finding info stale");
+  }
+
+  @Test
+  void should_show_one_card_for_a_cause_and_its_effects() {
+    MonitorStatus status =
+        Statuses.of(
+            aServer("orders-db")
+                .with(aSlot("a").lost(null))
+                .outbox("o", "a", Duration.ofMinutes(9), 5));
+
+    assertThat(status.findings()).hasSizeGreaterThan(1);
+    assertThat(StatusPage.render(status)).containsOnlyOnce("card finding ");
   }
 
   @Test

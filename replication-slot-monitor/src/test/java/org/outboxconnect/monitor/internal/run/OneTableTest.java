@@ -1,7 +1,7 @@
 package org.outboxconnect.monitor.internal.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.monitor.Look.MB;
+import static org.outboxconnect.diagnosis.Look.MB;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +17,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+import org.outboxconnect.diagnosis.Look;
+import org.outboxconnect.diagnosis.Scene;
 import org.outboxconnect.diagnosis.internal.checkup.SampleProcessor;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
@@ -38,8 +40,6 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
-import org.outboxconnect.monitor.Look;
-import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.internal.config.Selections;
 
 /** The findings of a one-table setup, from samples that are 15 seconds apart. */

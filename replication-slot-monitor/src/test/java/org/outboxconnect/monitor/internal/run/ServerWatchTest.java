@@ -2,12 +2,15 @@ package org.outboxconnect.monitor.internal.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.outboxconnect.monitor.Look.MB;
+import static org.outboxconnect.diagnosis.Look.MB;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.Look;
+import org.outboxconnect.diagnosis.Scene;
+import org.outboxconnect.diagnosis.TestClock;
 import org.outboxconnect.diagnosis.internal.checkup.SampleProcessor;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
@@ -21,9 +24,6 @@ import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
-import org.outboxconnect.monitor.Look;
-import org.outboxconnect.monitor.Scene;
-import org.outboxconnect.monitor.TestClock;
 import org.outboxconnect.monitor.internal.config.Selections;
 import org.outboxconnect.monitor.internal.config.SlotSelection;
 import org.outboxconnect.monitor.internal.connect.ConnectClusters;
