@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
@@ -254,8 +254,8 @@ public final class RecoverCommand extends Subcommand {
     return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
         .filter(
             found ->
-                found.kind() == FindingKind.NEEDS_REPAIR
-                    || found.kind() == FindingKind.POSSIBLE_GAP)
+                found.kind() == Condition.NEEDS_REPAIR
+                    || found.kind() == Condition.POSSIBLE_GAP)
         .map(
             found ->
                 "%s: %s. [Hint: %s]"

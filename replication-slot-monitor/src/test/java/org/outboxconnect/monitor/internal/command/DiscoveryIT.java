@@ -155,7 +155,7 @@ class DiscoveryIT {
 
       assertThat(status.slots()).extracting(slot -> slot.server()).containsExactly("billing");
       assertThat(status.servers().get(0).look().sample().outboxesOf("outbox")).isEmpty();
-      assertThat(kinds(status)).contains(FindingKind.NEEDS_REPAIR);
+      assertThat(kinds(status)).contains(Condition.NEEDS_REPAIR);
     }
   }
 

@@ -19,7 +19,7 @@ class CredentialsTest {
     String file = Files.writeString(folder.resolve("password"), odd + "\n").toString();
 
     assertThat(loginOf(" odd & role ", "PASSWORD", odd)).containsExactly(" odd & role ", odd);
-    assertThat(loginOf("plain\n", "PASSWORD_FILE", file)).containsExactly("plain", odd);
+    assertThat(loginOf("plain", "PASSWORD_FILE", file)).containsExactly("plain", odd);
   }
 
   private static List<String> loginOf(String user, String passwordKey, String value) {

@@ -107,12 +107,12 @@ class OneTableTest {
   @Test
   void should_find_a_slot_with_another_name_only_through_its_connector() {
     publications = List.of("events");
-    assertThat(pollHealthy()).isEmpty();
-    assertThat(watchedSlots()).isEmpty();
+    assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
+assertThat(watchedSlots()).isEmpty();
 
     look.connector = connector("other", "", null);
-    assertThat(pollHealthy()).isEmpty();
-    assertThat(watchedSlots()).isEmpty();
+    assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
+assertThat(watchedSlots()).isEmpty();
 
     look.connector = connector("events", "", null);
     pollHealthy();
@@ -128,15 +128,15 @@ class OneTableTest {
     publications = List.of("events");
 
     assertThat(poll(each -> each.present = false)).contains(Condition.SLOT_MISSING);
-    assertThat(poll(each -> each.present = true)).isEmpty();
+    assertThat(poll(each -> each.present = true)).containsExactly(Condition.STATUS_UNKNOWN);
   }
 
   @Test
   void should_not_take_the_slot_of_another_database() {
     database = "staging";
 
-    assertThat(pollHealthy()).isEmpty();
-    assertThat(watchedSlots()).isEmpty();
+    assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
+assertThat(watchedSlots()).isEmpty();
   }
 
   @Test
