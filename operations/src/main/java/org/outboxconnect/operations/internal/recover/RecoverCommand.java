@@ -254,8 +254,7 @@ public final class RecoverCommand extends Subcommand {
     return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
         .filter(
             found ->
-                found.kind() == Condition.NEEDS_REPAIR
-                    || found.kind() == Condition.POSSIBLE_GAP)
+                found.kind() == Condition.NEEDS_REPAIR || found.kind() == Condition.POSSIBLE_GAP)
         .map(
             found ->
                 "%s: %s. [Hint: %s]"

@@ -50,12 +50,12 @@ class AdviceIT {
     for (SchemaScripts.Script script : SchemaScripts.INBOX.scripts().subList(0, 6)) {
       shop.run(script.text());
     }
-    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
+    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(1).out())
         .contains("the inbox is outdated", "install --inbox-only");
     assertThat(ctl.run("dead-letters", "list").exits(1).err())
         .contains("is older than V10", "outboxctl install --inbox-only");
     ctl.run("install", "--inbox-only", "--yes").exits(0);
-    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
+    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).text())
         .doesNotContain("is outdated");
   }
 

@@ -199,9 +199,8 @@ class DoctorIT {
 
       setSynchronousStandbys("standby1");
       shop.await("SELECT sync_state = 'async' FROM pg_stat_replication");
-      assertThat(ctl.run("doctor").exits(0).text()).contains("Commits wait");
-      assertThat(shop.ctl().run("doctor", "--production").exits(1).out())
-          .contains("ERROR standby-blocks-commits");
+      assertThat(ctl.run("doctor").exits(1).out())
+          .contains("ERROR standby-blocks-commits", "Commits wait");
 
       shop.rest().stop(shop.name());
       shop.await("SELECT count(*) = 0 FROM pg_stat_replication");

@@ -18,39 +18,61 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
-/** Checks that status and doctor name the conditions that only the monitor's rules find. */
+/** Checks that status and doctor fail for the conditions that the monitor's rules find. */
 @Tag("extended")
 class AgreementIT {
 
   @RegisterExtension final Installation db = new Installation();
 
   @Test
-  void should_mention_a_recent_publish_error_without_changing_the_exit_code() throws Exception {
+  void should_fail_for_a_recent_publish_error_unless_it_is_ignored() throws Exception {
     withSlotThatIsUpToDate();
-    int before = ctl().run("status").code();
     db.run(
         "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'");
 
-    assertThat(ctl().run("status").exits(before).text())
-        .contains("TimeoutException", Condition.PUBLISH_ERRORS.runbook())
-        .doesNotContain("Nothing needs attention");
+    for (String command : List.of("status", "doctor")) {
+      assertThat(ctl().run(command).exits(1).out())
+          .contains("TimeoutException", Condition.PUBLISH_ERRORS.runbook());
+      assertThat(ctl().run(command, "--ignore", "publish-errors").exits(0).text())
+          .doesNotContain("TimeoutException");
+    }
   }
 
   @Test
-  void should_keep_advice_when_the_finding_that_would_explain_it_is_ignored() throws Exception {
-    withSlotThatIsUpToDate();
+  void should_fail_when_the_connector_waits_for_the_upgrade_of_the_schema() throws Exception {
+    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 32)) {
+      db.run(script.text());
+    }
     db.run(
-        "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now()");
+        "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        "SELECT outbox_set_relay('cdc')");
 
-    assertThat(ctl().run("doctor").exits(1).text())
-        .contains("slot-inactive")
-        .doesNotContain("TimeoutException");
-    assertThat(ctl().run("doctor", "--ignore", "slot-inactive").exits(0).err())
-        .contains("TimeoutException");
+    for (String command : List.of("status", "doctor")) {
+      assertThat(ctl().run(command).exits(1).out())
+          .contains("schema-outdated", "outboxctl install");
+    }
+  }
+
+  @Test
+  void should_not_promise_delivery_from_the_table_when_the_connector_does_not_run()
+      throws Exception {
+    db.installSchema();
+    db.start(db.connector("outbox-cdc.json"));
+    db.await("SELECT relay = 'cdc' FROM outbox_status");
+    db.stopConnector();
+    db.run("SELECT pg_drop_replication_slot('outbox')");
+
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().run(command).exits(1).out())
+          .contains("none is delivered until the connector runs", "connector-not-running")
+          .doesNotContain("delivers from the table");
+    }
   }
 
   @Test
@@ -61,7 +83,7 @@ class AgreementIT {
 
     assertThat(ctl().run("status", "--url", url).text())
         .containsPattern(
-            "`outboxctl recover --url [^`]*sslmode=disable&user=%s"
+            "`outboxctl install --url [^`]*sslmode=disable&user=%s"
                 .formatted(db.postgres().user()));
   }
 
@@ -80,9 +102,9 @@ class AgreementIT {
       }
       confirmEverything();
 
-      assertThat(ctl().run("doctor").err())
+      assertThat(ctl().run("doctor").exits(1).out())
           .contains("nightly-import", Condition.TRANSACTION_PINNED.runbook());
-      assertThat(ctl().run("status").err()).contains("nightly-import");
+      assertThat(ctl().run("status").exits(1).out()).contains("nightly-import");
       assertThat(ctl().run("doctor", "--ignore", "transaction-pinned").text())
           .doesNotContain("nightly-import", "no rule has that name");
     } finally {
@@ -163,7 +185,7 @@ class AgreementIT {
     }
 
     db.run("REVOKE ALL ON outbox FROM pg_monitor");
-    assertThat(watcher.run("status").exits(0).err()).contains("were not counted", "pg_monitor");
+    assertThat(watcher.run("status").exits(1).out()).contains("were not counted", "pg_monitor");
   }
 
   @Test
@@ -208,7 +230,8 @@ class AgreementIT {
     db.installSchema();
     db.run("SELECT outbox_set_relay('cdc')");
 
-    assertThat(db.ctl().run("doctor").exits(1).out()).contains("No connector of this cluster");
+    assertThat(db.ctl().run("doctor").exits(1).out())
+        .containsPattern("no connector (of this cluster|for this database)");
   }
 
   @Test
@@ -224,7 +247,7 @@ class AgreementIT {
             .with("slot.name", "orders"));
     db.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'orders'");
 
-    assertThat(ctl().run("status").exits(1).err()).contains("add --connect instead of installing");
+    assertThat(ctl().run("status").exits(1).out()).contains("add --connect instead of installing");
     assertThat(db.ctl().run("status").exits(0).out()).containsPattern("public.outbox +one_table");
     assertThat(db.ctl().run("doctor").exits(0).text()).doesNotContain("not-installed");
 
@@ -313,7 +336,7 @@ class AgreementIT {
 
   private void withSlotThatIsUpToDate() throws SQLException {
     db.installSchema();
-    db.run("SELECT outbox_beat('outbox')");
+    db.run("SELECT outbox_set_relay('cdc')", "SELECT outbox_beat('outbox', clock_timestamp())");
     confirmEverything();
   }
 

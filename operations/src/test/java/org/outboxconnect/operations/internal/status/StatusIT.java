@@ -31,8 +31,7 @@ class StatusIT {
         "CREATE ROLE %s_watch LOGIN PASSWORD 'pw' IN ROLE outbox_monitor, pg_monitor"
             .formatted(db.name()));
     Ctl ctl = db.ctl().with("OUTBOXCTL_URL", db.url(db.name() + "_watch", "pw"));
-    assertThat(ctl.run("status").exits(1).out())
-        .contains("no connector relays it", "delay is unknown");
+    assertThat(ctl.run("status").exits(1).out()).contains("no-connector", "slot-inactive");
 
     db.start(db.connector("outbox-cdc.json"));
     db.await("SELECT relay = 'cdc' AND heartbeat_age IS NOT NULL FROM outbox_status");
@@ -64,7 +63,7 @@ class StatusIT {
     Ctl ctl = db.ctl().withoutConnect().withoutKafka();
 
     assertThat(ctl.run("status").exits(1).text())
-        .contains("is older than V10", "outboxctl install --inbox-only")
+        .contains("the inbox is outdated", "outboxctl install --inbox-only")
         .doesNotContain("No dead letters");
     ctl.run("install", "--inbox-only", "--yes").exits(0);
     assertThat(ctl.run("status").exits(0).text()).contains("No dead letters");

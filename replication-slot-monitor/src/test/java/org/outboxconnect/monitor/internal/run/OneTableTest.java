@@ -108,11 +108,11 @@ class OneTableTest {
   void should_find_a_slot_with_another_name_only_through_its_connector() {
     publications = List.of("events");
     assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
-assertThat(watchedSlots()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
 
     look.connector = connector("other", "", null);
     assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
-assertThat(watchedSlots()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
 
     look.connector = connector("events", "", null);
     pollHealthy();
@@ -136,7 +136,7 @@ assertThat(watchedSlots()).isEmpty();
     database = "staging";
 
     assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);
-assertThat(watchedSlots()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
   }
 
   @Test

@@ -63,16 +63,18 @@ class ManagedServerIT {
   @Test
   void should_log_in_with_the_credentials_as_given() throws Exception {
     String odd = " a'b\"c&d=%20+\\n ä€ ";
-    Sql.run(SERVER, "CREATE ROLE \" odd & role \" LOGIN PASSWORD $p$%s$p$".formatted(odd),
-"CREATE ROLE plain LOGIN PASSWORD $p$%s$p$".formatted(odd));
+    Sql.run(
+        SERVER,
+        "CREATE ROLE \" odd & role \" LOGIN PASSWORD $p$%s$p$".formatted(odd),
+        "CREATE ROLE plain LOGIN PASSWORD $p$%s$p$".formatted(odd));
 
     assertThat(roleOf(" odd & role ", odd)).isEqualTo(" odd & role ");
-assertThat(roleOf("plain\n", odd)).isEqualTo("plain");
-}
+    assertThat(roleOf("plain\n", odd)).isEqualTo("plain");
+  }
 
-private static String roleOf(String user, String password) throws Exception {
-try (Session session = Login.to(new ServerAccess(SERVER.jdbcUrl(), user, () -> password))) {
-return Sql.ask(session.connection(), "SELECT current_user");
-}
-}
+  private static String roleOf(String user, String password) throws Exception {
+    try (Session session = Login.to(new ServerAccess(SERVER.jdbcUrl(), user, () -> password))) {
+      return Sql.ask(session.connection(), "SELECT current_user");
+    }
+  }
 }
