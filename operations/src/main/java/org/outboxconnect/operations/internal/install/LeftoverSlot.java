@@ -107,15 +107,22 @@ public final class LeftoverSlot {
       if (mayRead && isMigratedAgain(database, home, slot)) {
         continue;
       }
+      // Until a connector has started, only its baseline shows that a slot was made for an outbox.
       if (!mayRead
-          || database.holds(
-              "SELECT true FROM %s.outbox_slots WHERE slot_name = ?"
-                  .formatted(Sql.identifier(home)),
-              slot)) {
+          || lists(database, home, "outbox_slots", slot)
+          || lists(database, home, "outbox_baselines", slot)) {
         return true;
       }
     }
     return false;
+  }
+
+  /** Whether a table has a row for the slot. A schema before V37 has no baselines. */
+  private static boolean lists(PostgresDatabase database, String home, String table, String slot)
+      throws SQLException {
+    String name = Sql.identifier(home) + "." + table;
+    return database.holds("SELECT has_table_privilege(to_regclass(?), 'SELECT')", name)
+        && database.holds("SELECT true FROM %s WHERE slot_name = ?".formatted(name), slot);
   }
 
   /**
