@@ -1,7 +1,5 @@
 package org.outboxconnect.client.consumer.internal.processing.parallel;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,15 +18,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.HandlerThread;
 import org.outboxconnect.client.consumer.internal.processing.RequestedRetries;
-import org.outboxconnect.client.consumer.internal.processing.parallel.Task.Outcome;
-import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
-import org.outboxconnect.client.consumer.internal.processing.retry.Pauses;
 import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
 
@@ -38,23 +32,15 @@ import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
  * each of its tasks processes one record. Each running task uses one {@link Lane}, which holds the
  * objects that its thread needs.
  *
- * <p>Only a <em>turn</em> stores a record's failed attempts in the database, and only a turn can
- * create a dead letter. If a record fails while it runs <em>ahead</em>, it may be retried ahead.
- * Unless such a retry succeeds, the record later runs in its turn. {@link KeyScheduler} defines
- * both terms.
- *
  * <p>This class also runs redrives, which process dead letters again.
  *
  * <p>Thread-safe: this object's lock guards the scheduler, and is never held during I/O.
  */
 final class Lanes {
 
-  private static final Logger LOG = System.getLogger(Lanes.class.getName());
-
   /** How long the records of other keys wait for a running call. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-  private final Shared shared;
   private final OpenPartitions<Pending> open;
   private final KeyScheduler<Pending> scheduler;
   private final ExecutorService threads;
@@ -70,7 +56,7 @@ final class Lanes {
   private final long origin = System.nanoTime();
   private final Lane redriveLane;
   private final RequestedRetries retries;
-  private final FailuresAhead failuresAhead;
+  private final TaskRunner runner;
 
   /** The partitions whose dead letters are redriven as soon as no turn is running. */
   private Set<TopicPartition> toRedrive = Set.of();
@@ -81,7 +67,6 @@ final class Lanes {
   private @Nullable Throwable fatal;
 
   Lanes(Shared shared, DeadLetterTopic topic, ReadAhead.Limit limit) {
-    this.shared = shared;
     int count = shared.settings().parallelKeys();
     open = new OpenPartitions<>(count, limit);
     scheduler = new KeyScheduler<>(open, count, PATIENCE.toNanos());
@@ -90,7 +75,7 @@ final class Lanes {
     }
     redriveLane = new Lane(shared, topic);
     retries = new RequestedRetries(shared.settings(), redriveLane.database, redriveLane.stop);
-    failuresAhead = new FailuresAhead(shared);
+    runner = new TaskRunner(shared, scheduler, this, this::now);
     all.addAll(idle);
     all.add(redriveLane);
     AtomicInteger number = new AtomicInteger();
@@ -258,7 +243,7 @@ final class Lanes {
     start(
         lane,
         Set.of(task.partition()),
-        () -> task.mode().isAhead() ? runAhead(lane, task, notes) : runTurn(lane, task),
+        () -> runner.run(lane, task, notes),
         () -> scheduler.abandoned(task));
   }
 
@@ -302,77 +287,6 @@ final class Lanes {
     report.run();
     notifyAll();
     dispatch();
-  }
-
-  private Runnable runAhead(Lane lane, Task<Pending> task, CallNotes notes) {
-    Pending pending = task.record();
-    if (task.mode() == Task.Mode.ALONE) {
-      LOG.log(
-          Level.WARNING,
-          "{0} runs alone, because it was running when the process ended a second time",
-          pending.record.position());
-    }
-    try {
-      Outcome outcome = lane.runAhead(task, notes);
-      return () -> {
-        // The class Outages tracks how long each partition has waited for a service that the
-        // handler needs. Only the partition's first unfinished record can start such a wait, so
-        // only that record's success may end the wait. Report the success if this task ran that
-        // record.
-        if (outcome != Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
-          shared.outages().succeeded(List.of(pending.readable()));
-        }
-        scheduler.finished(task, outcome);
-      };
-    } catch (HandlerFailure failure) {
-      if (failure.isReusedId()) {
-        lane.deadLetterAhead(task, failure);
-        return () -> scheduler.failed(task, now());
-      }
-      return afterFailure(task, failure);
-    }
-  }
-
-  private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
-    Pending pending = task.record();
-    // The record has failed while it ran ahead. The failure must be logged, and the application's
-    // failure policy must decide whether to retry. If all earlier records of the partition have
-    // finished (isLowest), the record's turn comes next, so leave the logging and the decision to
-    // that turn. Otherwise the turn cannot begin yet, so do both here.
-    boolean isLowest = ask(any -> scheduler.isLowestUnfinished(task));
-    Optional<Duration> backoff =
-        isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
-    if (!isLowest) {
-      failuresAhead.log(pending.record, failure);
-    }
-    return () -> {
-      // If pending.failure is set, the record's turn counts that failure as an attempt, instead of
-      // calling the handler. Set the field in two cases. The first is that the turn comes next. The
-      // second is that the record must not be retried, for example because another call would
-      // repeat a part that the handler has committed. In all other cases, let the turn call the
-      // handler again, because the cause of the failure may be gone by then.
-      if (isLowest || failure.isPermanent()) {
-        pending.failure = failure;
-      }
-      if (backoff.isPresent()) {
-        scheduler.failedForNow(task, now(), backoff.get().toNanos());
-      } else {
-        scheduler.failed(task, now());
-      }
-    };
-  }
-
-  private Runnable runTurn(Lane lane, Task<Pending> task) {
-    try {
-      boolean isDeadLetter = lane.runTurn(task);
-      boolean keysWait = shared.settings().keyPolicy() == KeyPolicy.WAIT;
-      return () ->
-          scheduler.settled(task, isDeadLetter && keysWait && task.record().record.key() != null);
-    } catch (Pauses.Postponed postponed) {
-      long dueAt = now() + shared.pauses().remaining(task.partition()).toNanos();
-      task.record().hasStoredAttempts = true;
-      return () -> scheduler.postponed(task, dueAt);
-    }
   }
 
   private Runnable redrive(Set<TopicPartition> partitions) {
