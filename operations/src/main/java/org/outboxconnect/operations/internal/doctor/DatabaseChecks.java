@@ -1,9 +1,9 @@
 package org.outboxconnect.operations.internal.doctor;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
@@ -15,6 +15,7 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.ServerRisks;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.schema.internal.SchemaPart;
@@ -58,7 +59,6 @@ final class DatabaseChecks {
   private final PostgresDatabase database;
   private final Report report;
   private final StoreChecks store;
-  private final Set<String> watchedSlots = new HashSet<>();
 
   DatabaseChecks(Context context, Report report, StoreChecks store) {
     this.store = store;
@@ -107,14 +107,16 @@ final class DatabaseChecks {
           PostgresAdmin.EMPTY);
       return outboxes;
     }
-    store.run(found -> withRemedy(found, outboxes));
+    Snapshot snapshot = requireNonNull(store.run(found -> withRemedy(found, outboxes)));
     for (Outbox state : outboxes) {
       if (state.needsSlot()) {
         slots(state);
-        copies(state);
       }
     }
-    if (outboxes.stream().anyMatch(Outbox::needsSlot)) {
+    List<String> slots =
+        outboxes.stream().filter(Outbox::needsSlot).flatMap(each -> each.slots().stream()).toList();
+    if (!slots.isEmpty()) {
+      copies(new StandbySlots(snapshot, slots), slots.get(0));
       ServerRisks.of(database).forEach(report::add);
     }
     if (!new PostgresAdmin(database).isOutdated()) {
@@ -206,28 +208,19 @@ final class DatabaseChecks {
     }
   }
 
-  /**
-   * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby
-   * loses the slot. A slot that several outboxes share is checked only once. After a standby has
-   * been reported under the rule {@code standby-unsynced}, no further slots are checked.
-   */
-  private void copies(Outbox state) throws SQLException {
-    if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {
-      return;
-    }
-    for (StandbySlots.Entry entry :
-        new StandbySlots(database, state.table(), state.slots()).doubtfulCopies()) {
+  /** Reports standbys that may lack a usable copy of the slot, which promoting them would lose. */
+  private void copies(StandbySlots standbys, String slot) {
+    for (StandbySlots.Entry entry : standbys.doubtfulCopies()) {
       if (entry.copy().isSuspect()) {
         report.warn(
             "standby-unsynced",
-            "slot " + state.slot(),
+            "slot " + slot,
             entry.copy().problem(entry.name()),
             "Promoting that standby can lose the slot, so that pending events arrive in insertion order instead of commit order",
             StandbyCopy.FIX);
       } else {
         report.unchecked(
-            "Whether standby [%s] has a usable copy of slot %s"
-                .formatted(entry.name(), state.slot()),
+            "Whether standby [%s] has a usable copy of slot %s".formatted(entry.name(), slot),
             "the primary does not show it, or only to pg_monitor. Read pg_replication_slots on that standby (docs/operations/failover.md#prepare).");
       }
     }

@@ -32,9 +32,10 @@ final class StoreChecks {
 
   /**
    * Checks the store's settings, and then applies the monitor's rules. If those throw, the earlier
-   * findings often show why. Each finding of the rules passes through {@code adapter}.
+   * findings often show why. Each finding of the rules passes through {@code adapter}. Returns null
+   * for an empty store other than PostgreSQL.
    */
-  void run(Adapter adapter) throws SQLException {
+  @Nullable Snapshot run(Adapter adapter) throws SQLException {
     StoreAdmin store = context.store();
     store.check().forEach(report::add);
     store.inspect().forEach(report::add);
@@ -50,7 +51,7 @@ final class StoreChecks {
           "The database has neither an outbox nor an inbox",
           "Services cannot write or consume events",
           "check --url, or run `outboxctl install`");
-      return;
+      return snapshot;
     }
     for (Finding found : snapshot.findings(outbox -> true)) {
       report.add(adapter.adapt(found));
@@ -61,6 +62,7 @@ final class StoreChecks {
     if (snapshot.sample().outboxes().stream().anyMatch(outbox -> !outbox.slots().isEmpty())) {
       report.omitTrends();
     }
+    return snapshot;
   }
 
   /** Adapts a finding to one kind of store. */

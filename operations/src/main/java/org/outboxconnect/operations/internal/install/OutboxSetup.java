@@ -290,19 +290,28 @@ final class OutboxSetup {
                 .formatted(String.join(", ", outbox.publications()), outbox.table()),
             Sql.files(outbox.table(), PUBLICATION));
       }
-      if (isIncomplete || outbox.lacksSlot(database) || isDroppedForGood(outbox)) {
+      if (isIncomplete || needsNewSlot(outbox) || isDroppedForGood(outbox)) {
         withoutSlot.add(outbox);
       }
     }
     for (Outbox outbox : withoutSlot) {
-      planSlot(outbox, !upgrade.converts(outbox) && !outbox.lacksSlot(database));
+      planSlot(outbox, !upgrade.converts(outbox) && !needsNewSlot(outbox));
     }
+  }
+
+  private boolean needsNewSlot(Outbox outbox) throws SQLException {
+    return outbox.lacksSlot(database)
+        || (!upgrade.converts(outbox) && hasProblem(outbox, "slot_undecodable"));
   }
 
   /** An interrupted {@code drop-slot} can leave a slot that exists, but that no connector reads. */
   private boolean isDroppedForGood(Outbox outbox) throws SQLException {
+    return hasProblem(outbox, "slot_dropped");
+  }
+
+  private boolean hasProblem(Outbox outbox, String code) throws SQLException {
     OutboxProblem problem = outbox.problem(database);
-    return problem != null && problem.code().equals("slot_dropped");
+    return problem != null && problem.code().equals(code);
   }
 
   /** Plans to create the publications and slots of an outbox that has none yet. */

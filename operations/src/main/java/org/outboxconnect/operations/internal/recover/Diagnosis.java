@@ -4,8 +4,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.rules.ServerRules;
-import org.outboxconnect.internal.standby.SynchronousStandbys;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.Cluster;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -57,9 +58,11 @@ final class Diagnosis {
    */
   final List<String> standbys;
 
+  private final Context context;
   private final PostgresDatabase database;
 
   Diagnosis(Context context, Outbox outbox) throws SQLException {
+    this.context = context;
     this.database = context.database();
     this.outbox = outbox;
     this.readers = Readers.of(context, outbox).filter(one -> one.model().readsSlot());
@@ -79,16 +82,13 @@ final class Diagnosis {
     }
   }
 
-  List<String> standbys() throws SQLException {
+  List<String> standbys() {
+    Snapshot now = new Snapshot(context, Cluster.none(context), Thresholds.DEFAULTS);
+    List<String> slots = outbox.needsSlot() ? outbox.slots() : List.of();
     List<Finding> found =
-        new ArrayList<>(
-            new StandbySlots(
-                    database, outbox.table(), outbox.needsSlot() ? outbox.slots() : List.of())
-                .holding(false));
-    SynchronousStandbys.lacking(database.connection())
-        .ifPresent(
-            standbys ->
-                found.add(Snapshot.render(outbox.table(), ServerRules.blockedCommits(standbys))));
+        new ArrayList<>(new StandbySlots(now, slots).holding(outbox.table(), false));
+    ServerRules.blockedCommits(now.sample())
+        .ifPresent(blocked -> found.add(Snapshot.render(outbox.table(), blocked)));
     return found.stream().map(each -> each.subject() + ": " + each.message()).toList();
   }
 

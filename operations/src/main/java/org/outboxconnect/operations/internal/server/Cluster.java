@@ -121,6 +121,13 @@ public final class Cluster {
         : List.of();
   }
 
+  List<OutboxSample> relayedBy(String connector, ServerSample server) {
+    return server.outboxes().stream()
+        .filter(
+            outbox -> of(outbox, server).stream().anyMatch(each -> each.name().equals(connector)))
+        .toList();
+  }
+
   /** Returns the state of each connector that an outbox has, or should have. */
   List<ConnectorStatus> statuses(ServerSample server) {
     List<ConnectorStatus> found = new ArrayList<>();
@@ -135,6 +142,19 @@ public final class Cluster {
           && (!pollers.isEmpty() || (status.isPolling() && status.instances().isEmpty()))) {
         found.addAll(statuses(null, pollers, candidates(each -> each.mayPoll(status.table()))));
       }
+    }
+    String named = context.connectorName().orElse(null);
+    if (named != null
+        && found.isEmpty()
+        && isRead()
+        && server.isPostgres()
+        && !server.outboxes().isEmpty()) {
+      found.add(
+          status(
+              named,
+              null,
+              Reading.unknown(Reason.FAILED, "it relays no outbox of this database"),
+              false));
     }
     return found.stream().distinct().toList();
   }

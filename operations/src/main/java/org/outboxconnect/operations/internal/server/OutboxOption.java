@@ -57,7 +57,7 @@ public final class OutboxOption {
     if (found.isEmpty()) {
       throw CommandException.refused(
           "The database has no outbox",
-          "check --url, or run outboxctl install. In the one-table setup, only status and doctor apply, and they need --connect unless the slot is named after the publication. To repair that setup, run %s; see docs/guides/one-table.md#repair-the-setup"
+          "check --url, or run `outboxctl install`. In the one-table setup, only status and doctor apply. To repair that setup, run %s; see docs/guides/one-table.md#repair-the-setup"
               .formatted(OneTable.REPAIR));
     }
     return found;
@@ -77,7 +77,7 @@ public final class OutboxOption {
     if (name != null && !store.outbox(name).isInstalled()) {
       throw CommandException.usage(
           "The database has no outbox [%s]".formatted(name),
-          "choose one of %s, or run outboxctl install --outbox %s".formatted(installed, name));
+          "choose one of %s, or run `outboxctl install --outbox %s`".formatted(installed, name));
     }
     return (name == null ? installed : List.of(name)).stream().map(store::outbox).toList();
   }

@@ -1,22 +1,20 @@
 package org.outboxconnect.operations.internal.server;
 
-import static java.util.Objects.requireNonNull;
-
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.checkup.Checkup;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
-import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
@@ -52,30 +50,42 @@ public final class Snapshot {
 
   private final Context context;
   private final Cluster cluster;
-  private final Look look;
+  private final ServerSample sample;
   private final List<ConnectorStatus> connectors;
-  private final List<org.outboxconnect.diagnosis.internal.status.Finding> found;
+  private final List<Located> found;
 
   /** Polls the database, and throws if that fails. */
   public Snapshot(Context context, Cluster cluster, Thresholds thresholds) {
     Checkup checkup = new Checkup(thresholds);
-    Reading<Look> reading;
+    this.context = context;
+    this.cluster = cluster;
+    Look look = poll(context, poller -> checkup.look(poller, cluster::bySlot));
+    this.sample = look.sample();
+    this.connectors = cluster.statuses(sample);
+    String database = sample.isPostgres() ? context.database().url().database() : "database";
+    this.found =
+        checkup.findings(look, connectors).stream()
+            .map(each -> Located.of(each, sample, cluster, database))
+            .toList();
+  }
+
+  ServerSample pollAgain() {
+    return poll(context, poller -> poller.poll(new ServerHistory()));
+  }
+
+  private static <T> T poll(Context context, Function<ServerPoller, Reading<T>> work) {
     try (ServerPoller poller =
         new ServerPoller(access(context.storeUrl()), List.of(), context.terminal().clock())) {
       context.schema().ifPresent(poller::restrictTo);
-      reading = checkup.look(poller, cluster::bySlot);
+      Reading<T> reading = work.apply(poller);
+      if (reading instanceof Reading.Unknown<T> failure) {
+        String problem = "The status cannot be read: " + failure.explanation();
+        throw failure.isUnreachable()
+            ? CommandException.unreachable(problem, "")
+            : CommandException.refused(problem, "");
+      }
+      return reading.value().orElseThrow();
     }
-    if (reading instanceof Reading.Unknown<Look> failure) {
-      String problem = "The status cannot be read: " + failure.explanation();
-      throw failure.isUnreachable()
-          ? CommandException.unreachable(problem, "")
-          : CommandException.refused(problem, "");
-    }
-    this.context = context;
-    this.cluster = cluster;
-    this.look = reading.value().orElseThrow();
-    this.connectors = cluster.statuses(look.sample());
-    this.found = checkup.findings(look, connectors);
   }
 
   /** A URL with several hosts prefers the primary, as in {@link PostgresDatabase}. */
@@ -90,7 +100,7 @@ public final class Snapshot {
 
   /** What the poll has read. */
   public ServerSample sample() {
-    return look.sample();
+    return sample;
   }
 
   /** Whether the findings include the state of this connector. */
@@ -102,26 +112,24 @@ public final class Snapshot {
    * Returns everything that is wrong, or could not be checked, except with the outboxes that are
    * not shown.
    */
-  public List<Finding> findings(Predicate<OutboxSample> isShown) throws SQLException {
+  public List<Finding> findings(Predicate<OutboxSample> isShown) {
     List<Finding> all = new ArrayList<>();
     Set<OutboxSample> held = new HashSet<>();
-    for (OutboxSample outbox : sample().outboxes().stream().filter(isShown).toList()) {
-      boolean isLate = found.stream().anyMatch(each -> isLate(each, outbox));
-      if (!outbox.slots().isEmpty()
-          && all.addAll(
-              new StandbySlots(context.database(), outbox.name(), outbox.slots())
-                  .holding(isLate))) {
+    for (OutboxSample outbox : sample.outboxes().stream().filter(isShown).toList()) {
+      boolean isLate = found.stream().anyMatch(each -> each.isDelayOf(outbox));
+      if (all.addAll(new StandbySlots(this, outbox.slots()).holding(outbox.name(), isLate))) {
         held.add(outbox);
       }
-      unchecked(outbox).map(each -> render(outbox.name(), each)).forEach(all::add);
+      unchecked(outbox).forEach(each -> all.add(render(outbox.name(), each)));
     }
-    for (org.outboxconnect.diagnosis.internal.status.Finding each : found) {
-      List<OutboxSample> outboxes = outboxesOf(each);
-      if (each.alerts() && (outboxes.isEmpty() || outboxes.stream().anyMatch(isShown))) {
-        boolean isHeld = held.stream().anyMatch(outbox -> isLate(each, outbox));
-        Finding entry = render(subject(each, outboxes), each.diagnosis());
+    for (Located each : found) {
+      if (each.diagnosis().alerts()
+          && (each.outboxes().isEmpty() || each.outboxes().stream().anyMatch(isShown))) {
+        Finding finding = render(each.subject(), each.diagnosis());
         all.add(
-            isHeld ? entry.withFix("first repair or remove the standby that it waits for") : entry);
+            held.stream().anyMatch(each::isDelayOf)
+                ? finding.withFix("first repair or remove the standby that it waits for")
+                : finding);
       }
     }
     InboxAdmin inbox = context.store().inbox();
@@ -140,22 +148,15 @@ public final class Snapshot {
   /** Returns the findings that do not alert yet. */
   public List<Finding> advice() {
     return found.stream()
-        .filter(each -> !each.alerts())
-        .map(each -> render(subject(each, outboxesOf(each)), each.diagnosis()))
+        .filter(each -> !each.diagnosis().alerts())
+        .map(each -> render(each.subject(), each.diagnosis()))
         .toList();
-  }
-
-  private static boolean isLate(
-      org.outboxconnect.diagnosis.internal.status.Finding finding, OutboxSample outbox) {
-    return finding.kind() == Condition.OLDEST_UNPUBLISHED_TOO_OLD
-        && finding.outbox() != null
-        && finding.outbox().sample().equals(outbox);
   }
 
   /** Reports the parts of a one-table setup that could not be read. */
   private Stream<Diagnosis> unchecked(OutboxSample outbox) {
     Stream<String> gaps =
-        cluster.of(outbox, sample()).stream()
+        cluster.of(outbox, sample).stream()
             .flatMap(each -> cluster.unreadOffset(each.name()).stream())
             .map("Its connector was not checked for a possible gap: "::concat);
     Stream<String> rows =
@@ -164,43 +165,6 @@ public final class Snapshot {
             : Stream.empty();
     return Stream.concat(gaps, rows)
         .map(cause -> Diagnosis.of(Condition.STATUS_UNKNOWN, cause, "Remove that cause"));
-  }
-
-  private List<OutboxSample> outboxesOf(
-      org.outboxconnect.diagnosis.internal.status.Finding finding) {
-    return switch (finding.subject().type()) {
-      case OUTBOX -> List.of(requireNonNull(finding.outbox()).sample());
-      case SLOT -> sample().outboxesOf(finding.subject().name());
-      case CONNECTOR ->
-          sample().outboxes().stream()
-              .filter(
-                  outbox ->
-                      cluster.of(outbox, sample()).stream()
-                          .anyMatch(each -> each.name().equals(finding.subject().name())))
-              .toList();
-      case SERVER, CONSUMER -> List.of();
-    };
-  }
-
-  /** Names the subject of a finding, as the commands always have. */
-  private String subject(
-      org.outboxconnect.diagnosis.internal.status.Finding finding, List<OutboxSample> outboxes) {
-    String name = finding.subject().name();
-    ConnectSample reader = sample().connectors().get(name);
-    return switch (finding.subject().type()) {
-      case SERVER -> sample().isPostgres() ? context.database().url().database() : "database";
-      case CONSUMER -> name;
-      case CONNECTOR -> "connector " + name;
-      case OUTBOX -> outboxes.get(0).name();
-      case SLOT -> {
-        if (finding.kind() == Condition.TASK_FAILED && reader != null) {
-          yield "connector " + reader.connector();
-        }
-        yield finding.kind() == Condition.NO_CONSUMER || outboxes.isEmpty()
-            ? "slot " + name
-            : outboxes.get(0).name();
-      }
-    };
   }
 
   /** Puts a diagnosis into the form in which the commands print findings. */

@@ -1,7 +1,5 @@
 package org.outboxconnect.operations.internal.server;
 
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,54 +7,25 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.Settings;
+import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Inspects the standby servers that can delay an outbox. PostgreSQL can make a logical slot wait
- * until certain standbys have received the WAL. The queries need no privilege, but return more
- * information to a member of {@code pg_monitor}.
+ * Watches the standbys that an outbox's slots wait for. One poll cannot tell a standby that is
+ * stuck from one that is briefly behind, so this class repeats the poll while it is in doubt.
  *
- * <p>This class also checks the standbys' copies of a <i>failover slot</i>. A failover slot is a
- * logical slot that standbys copy, so that it survives a failover. A standby may lack the copy, or
- * may have a <i>stale</i> slot instead. A stale slot is one that does not advance, such as the slot
- * that a former primary has kept.
- *
- * <p>The primary cannot see a standby's slots directly. It sees only their oldest {@code
- * catalog_xmin}, which the standby reports through its physical slot. {@link StandbyCopy} uses that
- * value to judge whether the standby has a healthy copy.
+ * <p>It also watches the standbys' copies of a <i>failover slot</i>, which is a logical slot that
+ * standbys copy so that it survives a failover. A standby may lack the copy, or may have a
+ * <i>stale</i> slot that does not advance, such as the one that a former primary has kept.
  */
 public final class StandbySlots {
 
-  /**
-   * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code
-   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added
-   * are read through JSON, so that the query also runs on older servers.
-   *
-   * <p>The extension pg_failover_slots has a similar list of physical slots, but can be configured
-   * to wait for only some of the listed slots. The query includes the extension's list only if the
-   * extension waits for all of them.
-   */
-  private static final String ENTRIES =
-      """
-      WITH logical AS (
-        SELECT slot_name = ANY (?::name[]) AND database = current_database() AS is_own, active, age(catalog_xmin) AS age,
-          restart_lsn, to_jsonb(slot) @> '{"failover": true}' AS failover
-        FROM pg_replication_slots AS slot WHERE slot_type = 'logical' AND wal_status <> 'lost')
-      SELECT DISTINCT setting, entry, restart_lsn - '0/0' AS received, pg_current_wal_flush_lsn() - '0/0' AS flushed,
-        CASE WHEN slot_name IS NULL THEN 'does not exist' WHEN slot_type <> 'physical' THEN 'is not a physical slot'
-          WHEN wal_status = 'lost' THEN 'is invalidated' WHEN NOT slot.active THEN 'has no standby connected' END AS fault,
-        catalog_xmin::text, age(slot.xmin)::int8 AS xmin_age, age(catalog_xmin)::int8 AS catalog_age,
-        own.age AS own_age, own.active AS is_read, (SELECT max(age) FROM logical WHERE failover) AS oldest_age,
-        (SELECT replay_lsn FROM pg_stat_replication WHERE pid = active_pid) >= (SELECT min(restart_lsn) FROM logical WHERE failover) AS replayed
-      FROM (SELECT max(age) AS age, bool_and(active) AS active FROM logical WHERE is_own AND failover) AS own,
-      LATERAL (SELECT 'synchronized_standby_slots' WHERE own.age IS NOT NULL
-        UNION ALL SELECT 'pg_failover_slots.standby_slot_names' FROM logical
-        WHERE is_own AND current_setting('pg_failover_slots.standby_slots_min_confirmed', true) = '-1') AS settings (setting),
-      regexp_matches(current_setting(setting, true), '"([^"]*)"|([^\\s,]+)', 'g') AS part,
-      coalesce(part[1], lower(part[2])) AS entry LEFT JOIN pg_replication_slots AS slot ON slot_name = entry
-      ORDER BY 1, 2
-      """;
+  private static final String LIST = "synchronized_standby_slots";
+  private static final String LIST_OF_EXTENSION = "pg_failover_slots.standby_slot_names";
 
   /**
    * How long to wait for a standby to confirm WAL. A short wait is enough, because a standby
@@ -64,7 +33,7 @@ public final class StandbySlots {
    */
   private static final Duration CONFIRMATION = Duration.ofSeconds(5);
 
-  private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration POLL = Duration.ofMillis(500);
 
   /**
    * The state of one physical slot that is listed in a setting such as {@code
@@ -75,21 +44,19 @@ public final class StandbySlots {
       String setting,
       String name,
       long received,
-      long flushed,
+      long written,
       @Nullable String fault,
-      @Nullable String catalogXmin,
+      @Nullable Long catalogXmin,
       StandbyCopy copy) {}
 
   private record Watched(Entry first, Entry last) {}
 
-  private final PostgresDatabase database;
-  private final String table;
+  private final Snapshot snapshot;
   private final List<String> slots;
 
-  /** Prepares to inspect the standbys of an outbox, without querying the database yet. */
-  public StandbySlots(PostgresDatabase database, String table, List<String> slots) {
-    this.database = database;
-    this.table = table;
+  /** Prepares to watch the standbys of an outbox's slots, starting from the snapshot's poll. */
+  public StandbySlots(Snapshot snapshot, List<String> slots) {
+    this.snapshot = snapshot;
     this.slots = slots;
   }
 
@@ -97,25 +64,26 @@ public final class StandbySlots {
    * Returns a finding for each standby that holds back the outbox's slot. One that only receives
    * slowly counts if the outbox's events are late.
    */
-  public List<Finding> holding(boolean isDelayed) throws SQLException {
+  public List<Finding> holding(String table, boolean isDelayed) {
     List<Finding> findings = new ArrayList<>();
     for (Watched each : watch(CONFIRMATION, StandbySlots::isBehind)) {
       if (each.last.fault != null) {
-        findings.add(holding(each.last, each.last.fault));
+        findings.add(holding(table, each.last, each.last.fault));
       } else if (isBehind(each) && each.last.received == each.first.received) {
-        findings.add(holding(each.last, "has a standby that is connected but confirms no WAL"));
+        findings.add(
+            holding(table, each.last, "has a standby that is connected but confirms no WAL"));
       } else if (isBehind(each) && isDelayed) {
-        findings.add(holding(each.last, "has a standby that receives WAL too slowly"));
+        findings.add(holding(table, each.last, "has a standby that receives WAL too slowly"));
       }
     }
     return findings;
   }
 
   private static boolean isBehind(Watched entry) {
-    return entry.last.fault == null && entry.last.received < entry.first.flushed;
+    return entry.last.fault == null && entry.last.received < entry.first.written;
   }
 
-  private Finding holding(Entry entry, String fault) {
+  private static Finding holding(String table, Entry entry, String fault) {
     return new Finding(
         true,
         "standby-blocks-slot",
@@ -131,7 +99,7 @@ public final class StandbySlots {
    * up with the slot on the primary. If a copy seems to be missing or has stopped advancing, this
    * method watches the copy for up to 90 seconds.
    */
-  public List<Entry> doubtfulCopies() throws SQLException {
+  public List<Entry> doubtfulCopies() {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
         .stream()
         .filter(each -> each.last.copy != StandbyCopy.FOLLOWS && !hasFollowed(each))
@@ -160,15 +128,14 @@ public final class StandbySlots {
    * Reads the standby slots repeatedly, until {@code isUndecided} holds for none of them or the
    * time is up. Returns the first and the last reading of each slot.
    */
-  private List<Watched> watch(Duration patience, Predicate<Watched> isUndecided)
-      throws SQLException {
+  private List<Watched> watch(Duration patience, Predicate<Watched> isUndecided) {
     long deadline = System.nanoTime() + patience.toNanos();
-    List<Entry> first = read();
+    List<Entry> first = entries(snapshot.sample());
     List<Watched> watched = first.stream().map(entry -> new Watched(entry, entry)).toList();
     while (watched.stream().anyMatch(isUndecided) && System.nanoTime() - deadline < 0) {
       LockSupport.parkNanos(POLL.toNanos());
       watched = new ArrayList<>();
-      for (Entry now : read()) {
+      for (Entry now : entries(snapshot.pollAgain())) {
         for (Entry then : first) {
           if (then.name.equals(now.name) && then.setting.equals(now.setting)) {
             watched.add(new Watched(then, now));
@@ -179,32 +146,53 @@ public final class StandbySlots {
     return watched;
   }
 
-  private List<Entry> read() throws SQLException {
-    return database.query(ENTRIES, StandbySlots::entry, (Object) slots.toArray(String[]::new));
+  /** The list of the extension pg_failover_slots counts only if that waits for all its entries. */
+  private List<Entry> entries(ServerSample sample) {
+    Settings settings = sample.around().knownSettings();
+    List<SlotSample> own =
+        slots.stream()
+            .flatMap(name -> sample.slot(name).stream())
+            .filter(slot -> !slot.isLost() && !slot.identity().inOtherDatabase())
+            .toList();
+    boolean isRead = own.stream().allMatch(slot -> slot.use().active());
+    List<Entry> entries = new ArrayList<>();
+    if (own.stream().anyMatch(slot -> Boolean.TRUE.equals(slot.flags().failover()))) {
+      settings.slots(LIST).forEach(name -> entries.add(entry(sample, LIST, name, isRead)));
+    }
+    if (!own.isEmpty()
+        && settings.text("pg_failover_slots.standby_slots_min_confirmed").orElse("").equals("-1")) {
+      settings
+          .slots(LIST_OF_EXTENSION)
+          .forEach(name -> entries.add(entry(sample, LIST_OF_EXTENSION, name, isRead)));
+    }
+    return entries;
   }
 
-  private static Entry entry(ResultSet row) throws SQLException {
-    String setting = row.getString("setting");
-    String fault = row.getString("fault");
-    StandbyCopy copy =
-        StandbyCopy.of(
-            row.getBoolean("replayed"),
-            row.getObject("xmin_age", Long.class),
-            row.getObject("catalog_age", Long.class),
-            row.getLong("own_age"),
-            row.getLong("oldest_age"));
-    // The state of the standby's copy is unknown if no standby streams through the physical slot.
-    // The state is also unknown if the copy seems to keep up, but nothing is reading the outbox's
-    // slot. The outbox's slot then does not advance, so even a stale slot on the standby can stay
-    // level with it.
-    boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
+  private static Entry entry(ServerSample sample, String setting, String name, boolean isRead) {
+    long written = sample.position().head().bytes();
+    SlotSample slot = sample.slot(name).orElse(null);
+    if (slot == null) {
+      return new Entry(setting, name, 0, written, "does not exist", null, StandbyCopy.UNKNOWN);
+    }
+    // While nothing reads the outbox's slot, even a stale slot on the standby stays level with it.
+    StandbyCopy copy = sample.copyOn(slot);
+    Lsn received = slot.holds().restart();
     return new Entry(
         setting,
-        row.getString("entry"),
-        row.getLong("received"),
-        row.getLong("flushed"),
-        fault,
-        row.getString("catalog_xmin"),
-        isHidden || setting.startsWith("pg_failover_slots") ? StandbyCopy.UNKNOWN : copy);
+        name,
+        received == null ? 0 : received.bytes(),
+        written,
+        fault(slot),
+        slot.holds().catalogXmin(),
+        copy == StandbyCopy.FOLLOWS && !isRead ? StandbyCopy.UNKNOWN : copy);
+  }
+
+  private static @Nullable String fault(SlotSample slot) {
+    if (slot.identity().logical()) {
+      return "is not a physical slot";
+    } else if (slot.isLost()) {
+      return "is invalidated";
+    }
+    return slot.use().active() ? null : "has no standby connected";
   }
 }

@@ -59,7 +59,7 @@ public final class StatusCommand extends Subcommand {
   private final List<Finding> findings = new ArrayList<>();
 
   @Override
-  protected ExitCode run(Context context) throws SQLException {
+  protected ExitCode run(Context context) {
     Thresholds limits = limits();
     StoreAdmin store = context.store();
     try {
@@ -148,8 +148,7 @@ public final class StatusCommand extends Subcommand {
   }
 
   private ExitCode print(
-      Context context, Cluster cluster, Snapshot snapshot, List<OutboxAdmin> outboxes)
-      throws SQLException {
+      Context context, Cluster cluster, Snapshot snapshot, List<OutboxAdmin> outboxes) {
     Output output = context.output();
     Predicate<OutboxSample> isShown =
         outbox -> !selected.isGiven() || outboxes.get(0).name().equals(outbox.name());

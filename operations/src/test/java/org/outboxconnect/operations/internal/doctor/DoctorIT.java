@@ -159,7 +159,8 @@ class DoctorIT {
     Ctl monitor = shop.ctl().with("OUTBOXCTL_URL", shop.url(shop.name(), "x")).withoutKafka();
 
     JsonNode result = monitor.run("doctor", "-o", "json").exits(1).json();
-    assertThat(result.findValuesAsText("rule")).containsExactly("slot-inactive", "no-connector");
+    assertThat(result.findValuesAsText("rule"))
+        .containsExactly("slot-inactive", "no-connector", "status-unknown");
     assertThat(result.get("unchecked").toString()).contains("outbox_owner", "--bootstrap-server");
     assertThat(result.get("warnings").toString())
         .contains("would not drop slot", "OutboxCdcSource");

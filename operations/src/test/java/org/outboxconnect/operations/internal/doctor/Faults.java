@@ -137,13 +137,13 @@ final class Faults {
         fault(
             "no slot or publication",
             "no-relay",
-            "does not exist",
+            "no relay has registered",
             sql(DROP_SLOT, "DROP PUBLICATION billing")),
         fault("slot_missing", "outbox-problem", "creates a new slot", sql(DROP_SLOT)),
         fault(
             "publication_incomplete",
             "outbox-problem",
-            "does not publish all inserts",
+            "does not publish inserts",
             sql("ALTER PUBLICATION billing SET (publish = 'update')")),
         fault(
             "outbox registered with another slot",
@@ -163,7 +163,7 @@ final class Faults {
         fault(
             "stalled relay",
             "relay-delayed",
-            "60 min: the connector is paused, blocked or too slow\"", // without the older error
+            "60 min: no connector is connected to the slot\"", // without the older error
             sql(
                 "SELECT outbox_set_relay('cdc')",
                 "UPDATE outbox_registry SET relay_since = now() - interval '1 hour', publish_error = 'older', publish_error_at = now() - interval '1 day'")),

@@ -353,7 +353,7 @@ public record Installation(Table table, boolean isInbox) {
                 table.toString(),
                 "Outbox %s lacks the index %s".formatted(table, table.with("lane").name()),
                 "Each poll reads all events that wait, which is slow while many do",
-                "run outboxctl install --outbox " + table));
+                "run `outboxctl install --outbox " + table + "`"));
   }
 
   /**

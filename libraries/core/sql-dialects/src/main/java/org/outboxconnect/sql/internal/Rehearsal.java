@@ -36,7 +36,7 @@ public record Rehearsal(Table outbox) {
           fix = "set binlog_format to ROW or MIXED";
         } else if (text.startsWith("SELECT")) {
           fix =
-              "run outboxctl install --outbox %s, which recreates a missing index"
+              "run `outboxctl install --outbox %s`, which recreates a missing index"
                   .formatted(outbox);
         } else {
           fix = "undo the change of the table or the server that this names";

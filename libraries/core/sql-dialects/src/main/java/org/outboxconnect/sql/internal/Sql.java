@@ -261,7 +261,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
    */
   public static String hint(SqlFailure failure) {
     return switch (failure) {
-      case MISSING_TABLE, MISSING_COLUMN -> "run outboxctl install";
+      case MISSING_TABLE, MISSING_COLUMN -> "run `outboxctl install`";
       case DENIED -> "grant the privileges in docs/guides/security.md";
       case READ_ONLY -> "connect to the primary";
       case LOGIN -> "check the user, the password and the database's name";

@@ -94,7 +94,7 @@ final class DocumentAdmin implements StoreAdmin {
                 name,
                 "An index, the expiry or the change feed of %s is missing".formatted(name),
                 "Its events may be delayed, or never expire",
-                "run outboxctl install --outbox " + name));
+                "run `outboxctl install --outbox " + name + "`"));
       }
       for (SharedState.Member relay :
           DocumentOutboxAdmin.running(call(store -> SharedState.read(store.outbox(name))))) {

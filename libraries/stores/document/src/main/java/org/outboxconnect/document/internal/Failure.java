@@ -33,11 +33,11 @@ public enum Failure {
   DENIED(
       StoreException.Kind.UNUSABLE,
       StoreAdminException.Kind.REFUSED,
-      "check the login, and grant the privileges that outboxctl install --print-sql lists"),
+      "check the login, and grant the privileges that `outboxctl install --print-sql` lists"),
   MISSING(
       StoreException.Kind.UNUSABLE,
       StoreAdminException.Kind.REFUSED,
-      "check the URL and the outbox's name, and run outboxctl install; with --print-sql it prints the indexes"),
+      "check the URL and the outbox's name, and run `outboxctl install`; with --print-sql it prints the indexes"),
   /** Any other failure. It counts as transient, because a retry cannot lose an event. */
   OTHER(
       StoreException.Kind.TRANSIENT,

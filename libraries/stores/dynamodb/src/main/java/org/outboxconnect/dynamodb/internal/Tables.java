@@ -219,7 +219,7 @@ class Tables implements Definition {
       throw new Failure.Known(
           Failure.OTHER,
           "Table [%s] has another key, or lacks its index".formatted(name),
-          "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
+          "choose another prefix in the URL, or compare it with `outboxctl install --print-sql`");
     }
     // Check that the table belongs to Outbox Connect. The events table is recognized by its index,
     // which was checked above. The state table and the inbox have no index, and a table of the

@@ -115,7 +115,7 @@ class MongoOutboxCollections implements Definition {
   @Override
   public List<Finding> shortcomings() {
     List<Finding> findings = new ArrayList<>();
-    String fix = "run outboxctl install --outbox " + name;
+    String fix = "run `outboxctl install --outbox " + name + "`";
     for (Index index : missing(POLL, HELD, AGE)) {
       findings.add(
           new Finding(

@@ -53,6 +53,11 @@ final class ServerProbes {
                      'sync_replication_slots', 'synchronized_standby_slots', 'transaction_timeout',
                      'idle_replication_slot_timeout', 'max_active_replication_origins',
                      'synchronous_standby_names')
+      UNION ALL
+      SELECT name, setting, NULL
+      FROM unnest('{pg_failover_slots.standby_slot_names, pg_failover_slots.standby_slots_min_confirmed}'::text[]) AS name,
+        pg_catalog.current_setting(name, true) AS setting
+      WHERE setting IS NOT NULL
       """,
             row ->
                 Map.entry(

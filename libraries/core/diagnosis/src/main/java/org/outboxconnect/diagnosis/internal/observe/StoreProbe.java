@@ -44,7 +44,7 @@ final class StoreProbe implements AutoCloseable {
       if (outboxes.isEmpty() && !store.inbox().isInstalled()) {
         return Reading.unknown(
             Reason.FAILED,
-            "The database has neither an outbox nor an inbox. [Hint: check its name in the URL and the privilege to read it, or run outboxctl install]");
+            "The database has neither an outbox nor an inbox. [Hint: check its name in the URL and the privilege to read it, or run `outboxctl install`]");
       }
       Discovery discovery =
           new Discovery(

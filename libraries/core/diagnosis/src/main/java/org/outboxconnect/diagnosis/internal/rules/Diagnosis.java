@@ -35,6 +35,11 @@ public record Diagnosis(Condition kind, Severity severity, String cause, List<Ac
     return applies ? Optional.of(this) : Optional.empty();
   }
 
+  /** Whether the monitor raises an alert if this condition lasts. */
+  public boolean alerts() {
+    return severity != Severity.INFO || kind.isUnknown();
+  }
+
   /** The sentence of each action. */
   public List<String> actions() {
     return advice.stream().map(Action::sentence).toList();

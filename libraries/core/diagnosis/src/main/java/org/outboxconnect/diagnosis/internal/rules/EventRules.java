@@ -70,7 +70,8 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     }
     String ids = "'{%s}', ".formatted(id);
     return List.of(
-        call("Fix the cause, then retry it as " + housekeeper(), "outbox_release", ids),
+        list,
+        call("Otherwise fix the cause, then retry it as " + housekeeper(), "outbox_release", ids),
         call("Or discard it, so that it is never published", "outbox_discard", ids));
   }
 

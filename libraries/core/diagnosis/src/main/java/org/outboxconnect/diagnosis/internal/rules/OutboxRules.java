@@ -283,10 +283,7 @@ public record OutboxRules(
             new Hinted(problem.text(), "").problem(),
             status.hasSlotProblem() && !status.keepsRows()
                 ? commands.upgrade("To repair it, run ", status)
-                : text("To repair it, " + problem.remedy(commands.forRemedy(status))),
-            new Action.Sql(
-                "Then check: ",
-                "SELECT outbox_table, problem FROM " + status.home() + ".outbox_status"))
+                : text("To repair it, " + problem.remedy(commands.forRemedy(status))))
         .at(isWarning ? Severity.WARNING : Severity.CRITICAL)
         .when(!(problem.needsRecovery() && (maybePolled || reportedForSlot)));
   }

@@ -171,15 +171,11 @@ public final class ServerRules {
     SynchronousStandbys standbys =
         new SynchronousStandbys(
             sample.around().knownSettings().text("synchronous_standby_names").orElse("unknown"));
-    return blockedCommits(standbys).when(sample.around().lacksStandbys().value().orElse(false));
-  }
-
-  /** Describes a setting that too few standbys satisfy. */
-  public static Diagnosis blockedCommits(SynchronousStandbys standbys) {
     return Diagnosis.of(
-        Condition.STANDBY_BLOCKS_COMMITS,
-        SynchronousStandbys.BLOCKED_IMPACT + ": " + standbys.lack(),
-        "To end the wait, " + SynchronousStandbys.BLOCKED_FIX);
+            Condition.STANDBY_BLOCKS_COMMITS,
+            SynchronousStandbys.BLOCKED_IMPACT + ": " + standbys.lack(),
+            "To end the wait, " + SynchronousStandbys.BLOCKED_FIX)
+        .when(sample.around().lacksStandbys().value().orElse(false));
   }
 
   /** Diagnoses the dead letters of one consumer. */

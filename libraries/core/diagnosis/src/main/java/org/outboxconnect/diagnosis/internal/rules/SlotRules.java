@@ -24,7 +24,7 @@ import org.outboxconnect.storeadmin.internal.RelayStatus;
 final class SlotRules {
 
   private static final String ABSENT =
-      "the slot does not exist. It was never created, was dropped, or did not survive a failover or restore";
+      "the slot does not exist. [%s] was never created, was dropped, or did not survive a failover or restore";
 
   private static final String PREPARE_STANDBY =
       "After a failover, prepare the standby for the next one (docs/operations/failover.md)";
@@ -43,7 +43,7 @@ final class SlotRules {
     RelayStatus outbox = sample.outboxOf(slot).map(OutboxSample::status).orElse(null);
     if (outbox == null || !sample.keepsRowsOf(slot)) {
       return Judgement.of(Condition.SLOT_MISSING)
-          .because("Events are not being published", ABSENT)
+          .because("Events are not being published", ABSENT.formatted(slot))
           .doing(
               commands.repair("Create the slot with ", outbox),
               text(WRITE_ONLY_THE_GAP),
@@ -61,7 +61,7 @@ final class SlotRules {
                 text(
                     "If the outbox is polled now, finish the switch instead (docs/operations/switching-relays.md)"))
         : draft
-            .because(readsTable(commands), ABSENT)
+            .because(readsTable(commands), ABSENT.formatted(slot))
             .doing(healing(commands, outbox, PREPARE_STANDBY));
   }
 

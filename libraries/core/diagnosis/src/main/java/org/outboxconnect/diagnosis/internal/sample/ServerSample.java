@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -160,14 +159,13 @@ public record ServerSample(
    * @param standby the physical slot through which the standby replicates
    */
   public StandbyCopy copyOn(SlotSample standby) {
-    String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");
+
     Long oldest = standby.holds().failoverXminAge();
     if (isStandby()
         || standby.identity().logical()
         || !standby.use().active()
         || oldest == null
-        || !List.of(listed.toLowerCase(Locale.ROOT).split("[\\s,\"]+", -1))
-            .contains(standby.name())) {
+        || !around.knownSettings().slots("synchronized_standby_slots").contains(standby.name())) {
       return StandbyCopy.UNKNOWN;
     }
     return slots.stream()

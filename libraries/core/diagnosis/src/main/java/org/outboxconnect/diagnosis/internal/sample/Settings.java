@@ -1,9 +1,12 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +63,14 @@ public record Settings(Map<String, Value> values) {
   /** The text of a setting. */
   public Optional<String> text(String name) {
     return value(name).map(Value::raw);
+  }
+
+  /** The slots that a setting lists. A slot's name has only lower-case letters, digits and _. */
+  public List<String> slots(String name) {
+    return Stream.of(text(name).orElse("").toLowerCase(Locale.ROOT).split("[\\s,\"]+", -1))
+        .filter(slot -> !slot.isEmpty())
+        .distinct()
+        .toList();
   }
 
   /** The value of a time setting; zero usually means "off". */

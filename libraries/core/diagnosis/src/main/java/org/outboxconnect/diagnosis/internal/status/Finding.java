@@ -36,11 +36,6 @@ public record Finding(
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();
   }
 
-  /** Whether the monitor raises an alert if this finding lasts. */
-  public boolean alerts() {
-    return severity() != Severity.INFO || kind().isUnknown();
-  }
-
   /** How much it matters; never {@code OK}. */
   public Severity severity() {
     return diagnosis.severity();

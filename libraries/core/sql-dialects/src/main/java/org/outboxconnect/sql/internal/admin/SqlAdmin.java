@@ -65,8 +65,9 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
                       name,
                       "Some tables of %s are missing or changed".formatted(name),
                       "It cannot be used",
-                      "run outboxctl install "
-                          + (installation.isInbox() ? "--inbox-only" : "--outbox " + name)));
+                      "run `outboxctl install %s`"
+                          .formatted(
+                              installation.isInbox() ? "--inbox-only" : "--outbox " + name)));
             }
           }
           all.addAll(Installation.checkOtherTables(sql));
