@@ -129,8 +129,9 @@ final class Installation {
     assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
   }
 
-  int pendingOutboxMigrations() {
-    return flyway(producerMigrator, "outbox", MIGRATIONS + "outbox").load().info().pending().length;
+  int nextOutboxVersion() {
+    Flyway flyway = flyway(producerMigrator, "outbox", MIGRATIONS + "outbox").load();
+    return flyway.info().pending()[0].getVersion().getMajor().intValue();
   }
 
   void applyNextOutboxMigration() {

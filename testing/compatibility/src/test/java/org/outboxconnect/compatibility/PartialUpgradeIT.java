@@ -13,6 +13,9 @@ class PartialUpgradeIT {
 
   private static final Release RELEASE = Release.LATEST;
 
+  /** The first migration that refuses until the stored events are converted. */
+  private static final int NEEDS_CONVERSION = 37;
+
   private Pipeline pipeline;
 
   @AfterEach
@@ -22,13 +25,13 @@ class PartialUpgradeIT {
     }
   }
 
-  /** The starter applies every migration but the last while the released plugin is running. */
+  /** The starter applies the migrations that it can while the released plugin is running. */
   @Test
   void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
     runRelease();
     pipeline.writers.startLoad();
     pipeline.awaitFlow();
-    for (int left = pipeline.databases.pendingOutboxMigrations(); left > 1; left--) {
+    while (pipeline.databases.nextOutboxVersion() < NEEDS_CONVERSION) {
       pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
       pipeline.awaitFlow();
       pipeline.databases.runHousekeeping();

@@ -163,10 +163,14 @@ class TokenLoginsIT {
   }
 
   private void spill() throws Exception {
+    // No connector reads the pipeline's own slot, so it would keep the same WAL.
+    PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
     PIPELINE.rest().stop("direct");
     awaitRow("pg_replication_slots WHERE slot_name = 'direct' AND NOT active");
     write();
     PIPELINE.run("SELECT pg_switch_wal()", "CHECKPOINT");
+    awaitRow(
+        "pg_replication_slots WHERE slot_name = 'direct' AND restart_lsn < ALL (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name <> 'direct')");
     assertThat(outboxctl("spill --yes --output json" + url("direct")))
         .contains('"' + SpillCommand.DROPPED + '"');
     PIPELINE.rest().resume("direct");
