@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
 public final class UninstallCommand extends Subcommand {
 
   private static final String CATCH_UP =
-      "stop the writers and let the relay catch up; outboxctl status shows a stopped connector or parked events";
+      "stop the writers and let the relay catch up; `outboxctl status` shows a stopped connector or parked events";
   private static final String SHARED =
       "SELECT schemaname FROM pg_publication_tables WHERE pubname = ? AND tablename = 'outbox_heartbeat' AND schemaname <> current_schema()";
   private static final String UNFORWARDED =
@@ -275,11 +275,12 @@ public final class UninstallCommand extends Subcommand {
   static void requireSettled(PostgresDatabase database) throws SQLException {
     if (database.holds(UNFORWARDED)) {
       throw CommandException.refused(
-          "An adopted table has events that were not forwarded; outboxctl status names it",
-          "forward them with outboxctl install --adopt TABLE, or return them with outboxctl uninstall --adopt TABLE");
+          "An adopted table has events that were not forwarded; `outboxctl status` names it",
+          "forward them with `outboxctl install --adopt TABLE`, or return them with `outboxctl uninstall --adopt TABLE`");
     } else if (database.holds("SELECT true FROM outbox_replays WHERE state = 'running'")) {
       throw CommandException.refused(
-          "A replay has not finished", "run outboxctl replay --resume or --cancel");
+          "A replay has not finished",
+          "run `outboxctl replay --resume` or `outboxctl replay --cancel`");
     }
   }
 
@@ -302,7 +303,7 @@ public final class UninstallCommand extends Subcommand {
       } else if (obstacle != null && !discard && !Registry.isConverted(database)) {
         throw CommandException.refused(
             "Events may be undelivered, because " + obstacle,
-            "run outboxctl install and let the relay catch up, or give them up with --discard-undelivered");
+            "run `outboxctl install` and let the relay catch up, or give them up with --discard-undelivered");
       }
       found.add(outbox);
     }

@@ -161,7 +161,7 @@ public final class ReplayCommand extends Subcommand {
     output.field("discarded", 0);
     if (!(replays instanceof PostgresReplays) && outbox.installation().isPresent()) {
       output.warning(
-          "The outbox has an older version, which may not record discarded events or replays. [Hint: run outboxctl install]");
+          "The outbox has an older version, which may not record discarded events or replays. [Hint: run `outboxctl install`]");
     }
     Run running = replays.running().orElse(null);
     Run earlier =
@@ -171,7 +171,7 @@ public final class ReplayCommand extends Subcommand {
       if (earlier == null || !earlier.id().equals(running.id())) {
         throw CommandException.refused(
             "Another replay of %s has not finished".formatted(outbox.name()),
-            "run outboxctl replay --resume, or outboxctl replay --cancel");
+            "run `outboxctl replay --resume`, or `outboxctl replay --cancel`");
       }
       planUnfinished(plan, replays, running, precondition);
     } else if (resume || cancel) {

@@ -186,7 +186,7 @@ public final class DeadLettersCommand {
         throw CommandException.refused(
             describe(left)
                 + " remain: they failed again, are new, wait for an earlier record, or are not in the dead-letter topic",
-            "see outboxctl dead-letters list, and the consumer's log");
+            "see `outboxctl dead-letters list`, and the consumer's log");
       }
       context.output().message("Applied " + describe(counts) + ".");
       return ExitCode.OK;

@@ -64,7 +64,7 @@ abstract class ParkedChange extends Subcommand {
             () ->
                 CommandException.refused(
                     "This login may not list the waiting events",
-                    "run outboxctl install, and use the outbox's owner role"));
+                    "run `outboxctl install`, and use the outbox's owner role"));
   }
 
   ExitCode apply(Plan plan, @Nullable String warning, String done) throws Exception {

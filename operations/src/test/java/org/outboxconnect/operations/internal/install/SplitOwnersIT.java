@@ -64,8 +64,10 @@ class SplitOwnersIT {
         assertThat(ctl.run(command).exits(1).text())
             .contains("different owners", "outboxctl install");
       }
+      assertThat(ctl.run("install", "--print-sql").exits(1).err()).contains("Further steps follow");
 
-      ctl.run("install", "--yes").exits(0);
+      assertThat(ctl.run("install", "--yes", "--test-event").exits(1).text())
+          .contains("is installed", "No test event is written");
 
       sql.execute(WRITE);
       assertThat(text(sql, OWNERS)).isEqualTo("outbox_owner_postgres");

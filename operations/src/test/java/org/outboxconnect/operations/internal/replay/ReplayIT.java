@@ -85,6 +85,25 @@ class ReplayIT {
 
   @Test
   @Tag("extended")
+  void should_fail_when_events_are_deleted_before_their_turn(@TempDir Path folder)
+      throws Exception {
+    Ctl ctl = shop.ctl().withoutConnect();
+    shop.append(1, 300, 7);
+    shop.run("UPDATE outbox SET published_at = now()");
+    Process slow = ctl.start(folder.resolve("log"), "replay", "--all", "--rate=1", "-y");
+    try {
+      shop.await("SELECT sent > 0 FROM outbox_replays");
+    } finally {
+      slow.destroyForcibly().waitFor();
+    }
+    shop.run("DELETE FROM outbox WHERE position = 300");
+
+    assertThat(ctl.run("replay", "--resume", "--rate=0", "-y").exits(1).err())
+        .contains("1 were deleted before their turn");
+  }
+
+  @Test
+  @Tag("extended")
   void should_select_cancel_and_refuse_without_sending() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
     shop.append(1, 6, 3);

@@ -175,8 +175,8 @@ class OverloadsIT {
   private void operate() throws SQLException {
     shop.ctl().run("status");
     shop.ctl().run("doctor");
-    run("cleanup --yes");
-    shop.ctl().run("audit", "--wait", "1s");
+    assertThat(shop.ctl().run("cleanup", "--yes").exits(1).err()).contains("topics are unknown");
+    shop.ctl().run("audit");
     shop.ctl().run("replay", "--yes", "--aggregate-type", shop.name());
     OutboxHousekeeping.of(shop.dataSource()).markPublished();
     OutboxHousekeeping.of(shop.dataSource()).cleanUp();

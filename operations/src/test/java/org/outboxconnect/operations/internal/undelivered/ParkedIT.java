@@ -151,6 +151,24 @@ class ParkedIT {
   }
 
   @Test
+  void should_fail_when_the_topic_filter_skips_an_event_of_an_unknown_topic() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_set_relay('cdc')");
+    hold("parked", 1, "{payload}", "'1'");
+    db.run("SELECT outbox_create_polling()");
+    db.append(1, 1, 1);
+    db.run(
+        "INSERT INTO outbox_parked (event_id, aggregate_type, aggregate_id, reason, attempts, state)"
+            + " SELECT id, aggregate_type, aggregate_id, 'size', 1, 'parked' FROM outbox");
+
+    assertThat(owner().run("parked", "discard", "--topic=orders", "-y").exits(1).text())
+        .contains("--topic skips", "Discarded");
+
+    assertThat(db.texts("SELECT event_id FROM outbox_held")).isEmpty();
+    assertThat(db.texts("SELECT state FROM outbox_parked")).containsExactly("parked");
+  }
+
+  @Test
   void should_resolve_queued_events_by_id_without_a_relay() throws Exception {
     db.installSchema();
     db.run("SELECT outbox_set_relay('cdc')");

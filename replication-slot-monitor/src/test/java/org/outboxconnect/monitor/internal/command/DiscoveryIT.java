@@ -157,6 +157,7 @@ class DiscoveryIT {
       assertThat(status.servers().get(0).look().sample().outboxesOf("outbox")).isEmpty();
       assertThat(kinds(status)).contains(Condition.NEEDS_REPAIR);
     }
+    assertThat(poll().slots()).extracting(slot -> slot.otherDatabase()).containsExactly("billing");
   }
 
   @Test

@@ -58,6 +58,6 @@ class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
       assertThat(status.relay()).isEqualTo("polling");
       assertThat(status.maxEventAge()).isPositive();
     }
-    assertThat(run(1, "status", urlOf("monitor")).text()).contains("grant pg_monitor");
+    assertThat(run(1, "status", urlOf("monitor")).text()).contains("missing privilege: pg_monitor");
   }
 }
