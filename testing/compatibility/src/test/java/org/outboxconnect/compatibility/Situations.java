@@ -16,6 +16,9 @@ final class Situations {
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
 
+  /** The released doctor reported an inactive slot before its events were late. */
+  private static final String INACTIVE_AT_ONCE = "doctor.findings[slot-inactive]";
+
   private Situations() {}
 
   static Stream<Situation> all() {
@@ -124,7 +127,8 @@ final class Situations {
         oneTable("slot inactive")
             .after(Scene::disconnectFromSlot)
             .withThresholds("inactive-warning: 1s")
-            .is(Condition.NO_CONSUMER),
+            .is(Condition.NO_CONSUMER)
+            .noLonger("doctor.findings[slot-inactive].severity=warning"),
         oneTable("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
@@ -150,7 +154,8 @@ final class Situations {
             .after(Situations::pinWal)
             .repeating(Scene::beat)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m, transaction-warning: 2s")
-            .is(Condition.TRANSACTION_PINNED));
+            .is(Condition.TRANSACTION_PINNED)
+            .noLonger("status.exit=0", "doctor.exit=0"));
   }
 
   private static List<Situation> connectors() {
@@ -162,15 +167,18 @@ final class Situations {
             .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
             .after(Scene::disconnectFromSlot)
             .is(Condition.CONNECTOR_STOPPED)
+            .noLonger(INACTIVE_AT_ONCE)
             .showing("check=WARNING"),
         cdc("task failed")
             .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
             .after(Scene::disconnectFromSlot)
-            .is(Condition.TASK_FAILED),
+            .is(Condition.TASK_FAILED)
+            .noLonger(INACTIVE_AT_ONCE),
         cdc("connector missing")
             .after(scene -> scene.connect.delete())
             .after(Scene::disconnectFromSlot)
-            .is(Condition.CONNECTOR_MISSING),
+            .is(Condition.CONNECTOR_MISSING)
+            .noLonger(INACTIVE_AT_ONCE),
         cdc("Connect unreachable")
             .after(scene -> scene.connect.stopAnswering())
             .is(Condition.CONNECT_UNREACHABLE)

@@ -31,6 +31,7 @@ class MisconfigurationsIT {
   private static final Set<String> MANUAL =
       Set.of(
           "parked event",
+          "stalled relay",
           "quarantined event",
           "slot_plugin",
           "slot_temporary",
