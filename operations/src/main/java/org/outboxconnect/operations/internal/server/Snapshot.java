@@ -80,7 +80,7 @@ public final class Snapshot {
       Reading<T> reading = work.apply(poller);
       if (reading instanceof Reading.Unknown<T> failure) {
         String problem = "The status cannot be read: " + failure.explanation();
-        throw failure.isUnreachable()
+        throw failure.isUnreachable() || failure.reason() == Reading.Reason.NOT_REPLICATING
             ? CommandException.unreachable(problem, "")
             : CommandException.refused(problem, "");
       }

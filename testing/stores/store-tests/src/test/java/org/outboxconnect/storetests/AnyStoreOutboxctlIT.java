@@ -136,10 +136,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
             .start()) {
       Wait.require("two parked events", TestStore.PATIENCE, () -> status().parked().count() == 2);
       assertThat(run(1, "status --max-delay 0s").text)
-          .contains(
-              "one (64 of 64 buckets)",
-              "2 events parked in all",
-              "First retry or discard the parked events");
+          .contains("one (64 of 64 buckets)", "2 events parked in all", "List all parked events");
       assertParkedRuleHasBothNames();
       assertThat(run(0, "parked list", onCallUrl()).text)
           .contains(retried.id().toString(), discarded.id().toString(), "record-size");

@@ -117,7 +117,7 @@ public final class ServerRules {
             "Cannot tell whether consumers have dead letters: inbox_parked is unreadable (%s)"
                 .formatted(discovery.deadLetters().explanation()),
             new Action.Sql(
-                "As the inbox's owner, grant USAGE on its schema, and run ",
+                "If the login lacks it, grant pg_monitor to it. Otherwise, as the inbox's owner, grant USAGE on its schema, and run ",
                 Installations.IN_EITHER_SCHEMA
                     + "GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor"))
         .when(discovery.deadLetters().hasFailed());
