@@ -151,14 +151,6 @@ final class DatabaseChecks {
   }
 
   /**
-   * Whether another check has reported a problem of this outbox. The checks of its slot are then
-   * skipped, because the connector does not read a slot that is broken or has been dropped.
-   */
-  private boolean hasProblem(Outbox outbox) {
-    return report.hasError(outbox.table()) || report.has("outbox-problem", outbox.table());
-  }
-
-  /**
    * Reports the slots that {@code outboxctl spill} does not protect. That command drops a stalled
    * slot, which releases its WAL. A slot is unprotected if the command would refuse it. A slot also
    * counts as unprotected if the command has not checked it in the last hour, which suggests that
@@ -167,7 +159,7 @@ final class DatabaseChecks {
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
         outboxes.stream()
-            .filter(each -> each.needsSlot() && !hasProblem(each))
+            .filter(each -> each.needsSlot() && !report.has("outbox-problem", each.table()))
             .flatMap(each -> each.slots().stream())
             .toArray(String[]::new);
     String limit = database.text("SELECT nullif(current_setting('max_slot_wal_keep_size'), '-1')");

@@ -124,11 +124,6 @@ final class Report {
         .anyMatch(found -> found.rule().equals(rule) && found.subject().equals(subject));
   }
 
-  boolean hasError(String subject) {
-    return findings.stream()
-        .anyMatch(found -> found.subject().equals(subject) && found.severity().equals("error"));
-  }
-
   void unchecked(String what, String why) {
     unchecked.add(what + ": " + output.advice(why));
   }
