@@ -41,6 +41,12 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <!-- Only for the responses of Kafka Connect, which the Spring Boot starter does not read. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Annotations of pgjdbc's classes, in the version that it asks for; javac warns without them. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

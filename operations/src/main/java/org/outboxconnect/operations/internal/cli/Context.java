@@ -8,12 +8,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.server.ConnectClient;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.StandbyWatch;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
@@ -209,7 +210,7 @@ public final class Context implements AutoCloseable {
   public List<Connector> connectorsOf(Outbox outbox) {
     List<Connector> selected = selected(connect().connectors());
     return connectorName().isEmpty()
-        ? Connector.relaying(outbox, database().url(), selected)
+        ? Readers.relaying(outbox, database().url(), selected)
         : selected;
   }
 

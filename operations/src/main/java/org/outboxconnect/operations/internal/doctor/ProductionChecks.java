@@ -13,8 +13,8 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
@@ -157,7 +157,7 @@ record ProductionChecks(Context context, Report report) {
    * it looks for a member with the default client ID of the worker that runs the given connector.
    */
   void workers(Connector connector) throws ExecutionException, InterruptedException {
-    String client = "connect-" + connector.status().at("/connector/worker_id").asText();
+    String client = "connect-" + connector.worker();
     Admin admin = context.kafka().admin();
     List<String> groups =
         admin.listGroups().valid().get().stream()

@@ -1,8 +1,8 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.util.List;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Json;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**

@@ -10,12 +10,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Hinted;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.Readers;
 
 /**
  * Finds the connector of each outbox, and checks the connector's settings. It also compares the
@@ -77,7 +78,7 @@ final class RelayChecks {
     // events are delivered through a slot, or if the outbox's registered publication contains the
     // outbox table.
     List<Connector> found =
-        Connector.relaying(state, context.database().url(), candidates).stream()
+        Readers.relaying(state, context.database().url(), candidates).stream()
             .filter(
                 each ->
                     each.model().isPolling() || state.publishedShards() > 0 || state.needsSlot())

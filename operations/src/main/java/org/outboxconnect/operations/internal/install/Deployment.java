@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -22,7 +23,6 @@ import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Presets;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Readers;
 

@@ -5,13 +5,14 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 
 /**
@@ -68,7 +69,7 @@ final class OutboxChoice {
         context.connect().connectors().stream().filter(each -> each.hasName(name)).toList();
     DatabaseUrl url = context.database().url();
     return outboxes.stream()
-        .filter(outbox -> !Connector.relaying(outbox, url, named).isEmpty())
+        .filter(outbox -> !Readers.relaying(outbox, url, named).isEmpty())
         .toList();
   }
 

@@ -4,8 +4,8 @@ import java.sql.SQLException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Sql;
 

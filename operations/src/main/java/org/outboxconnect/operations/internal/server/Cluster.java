@@ -12,9 +12,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.connector.Traces;
-import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.diagnosis.internal.checkup.Checkup;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -231,26 +230,21 @@ public final class Cluster {
     return samples.computeIfAbsent(
         connector.name(),
         name ->
-            new ConnectSample(
-                name,
+            connector.sample(
                 connector.state(),
-                List.of(new ConnectSample.Task(0, connector.state(), "")),
-                null,
+                connector.tasks(),
+                offset(connector),
                 Set.of(),
-                Capture.of(connector.model()),
-                context.connect().url(),
-                connector.traces().isEmpty() ? null : Traces.cause(connector.traces()),
-                gap(connector)));
+                context.connect().url()));
   }
 
-  private @Nullable PossibleGap gap(Connector connector) {
+  /** Reads only the offset of {@code OneTableOutboxSource}, which keeps a possible gap there. */
+  private Map<String, Long> offset(Connector connector) {
     try {
-      return connector.model().isOneTable()
-          ? context.connect().storedGap(connector).orElse(null)
-          : null;
+      return connector.model().isOneTable() ? context.connect().storedOffset(connector) : Map.of();
     } catch (CommandException unread) {
       unreadOffsets.put(connector.name(), unread.toLine());
-      return null;
+      return Map.of();
     }
   }
 

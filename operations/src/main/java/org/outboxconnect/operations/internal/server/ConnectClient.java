@@ -2,21 +2,20 @@ package org.outboxconnect.operations.internal.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+import org.outboxconnect.diagnosis.internal.connect.Answer;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -88,33 +87,31 @@ public final class ConnectClient {
         .formatted(method, TerminalText.shellWord(base + ConnectorModel.path(connector) + action));
   }
 
-  /** Returns the possible gap that {@code OneTableOutboxSource} keeps in its stored offset. */
-  Optional<PossibleGap> storedGap(Connector connector) {
-    return PossibleGap.inOffset(storedOffset(connector));
-  }
-
   /**
    * Returns the numbers in the offset from which a connector would resume; empty if it has none.
    */
   public Map<String, Long> storedOffset(Connector connector) {
-    JsonNode offsets =
-        call("GET", ConnectorModel.path(connector.name()) + "/offsets", null).path("offsets");
-    Map<String, Long> numbers = new HashMap<>();
-    for (JsonNode each : offsets) {
-      if (connector.model().resumesFrom(each.at("/partition/server").asText(), offsets.size())) {
-        each.path("offset").forEachEntry((key, value) -> numbers.put(key, value.asLong()));
-      }
-    }
-    return numbers;
+    return connector.storedOffset(
+        tree(call("GET", ConnectorModel.path(connector.name()) + "/offsets", null)));
   }
 
   /** Returns all connectors of the cluster, sorted by name. */
   public List<Connector> connectors() {
-    return call("GET", "/connectors?expand=info&expand=status", null)
-        .propertyStream()
-        .map(entry -> Connector.read(entry.getKey(), entry.getValue()))
-        .sorted(Comparator.comparing(Connector::name))
-        .toList();
+    return Connector.listed(tree(call("GET", Connector.LISTING, null)));
+  }
+
+  /** Returns the current status of a connector, without its settings. */
+  Connector status(String name) {
+    return Connector.of(
+        name, Answer.EMPTY, tree(send("GET", ConnectorModel.path(name) + "/status", null).body()));
+  }
+
+  private static Answer tree(JsonNode body) {
+    try {
+      return Answer.complete(body.traverse());
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
   }
 
   /** Has the worker validate a connector's settings, and returns the errors by key. */

@@ -1,11 +1,11 @@
 package org.outboxconnect.operations.internal.server;
 
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Traces;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
@@ -36,10 +36,7 @@ public record Control(Context context, Duration timeout) {
 
   /** The current status of a connector, without its settings. */
   public Connector status(String name) {
-    return new Connector(
-        name,
-        new ConnectorModel(Map.of()),
-        context.connect().send("GET", ConnectorModel.path(name) + "/status", null).body());
+    return context.connect().status(name);
   }
 
   /**
@@ -78,7 +75,7 @@ public record Control(Context context, Duration timeout) {
 
   private boolean isStopped(String name) {
     Connector connector = status(name);
-    return connector.state().equals("STOPPED") && connector.status().path("tasks").isEmpty();
+    return connector.state().equals("STOPPED") && connector.tasks().isEmpty();
   }
 
   /** Deletes the offsets of a stopped connector. */

@@ -2,10 +2,15 @@ package org.outboxconnect.operations.internal.server;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.internal.url.DatabaseUrl;
+import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 
 /**
@@ -43,7 +48,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     List<Connector> confirmed = new ArrayList<>();
     List<Connector> others = new ArrayList<>();
     for (Connector each : all) {
-      if (each.mayRelay(outbox, url)) {
+      if (mayRelay(each, outbox, url)) {
         boolean literal =
             (each.names(url) || hasWorkerAddress.test(each))
                 && namesOutbox(context.database(), each, outbox);
@@ -112,5 +117,42 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   public String doubt() {
     return "The settings of connector %s do not show whether it reads this database"
         .formatted(unconfirmed);
+  }
+
+  /**
+   * Selects the connectors that relay an outbox. This method prefers the connectors whose settings
+   * literally contain the host, port and database of {@code url}. If there is no such connector, it
+   * returns all <i>possible</i> connectors. A possible connector is one whose settings do not rule
+   * out that it relays this outbox. For example, its settings may use config provider references,
+   * or another name for the same host.
+   *
+   * @throws CommandException if no connector matches the URL literally, and several of the possible
+   *     connectors have the same slot name
+   */
+  public static List<Connector> relaying(Outbox outbox, DatabaseUrl url, List<Connector> all) {
+    List<Connector> possible = all.stream().filter(each -> mayRelay(each, outbox, url)).toList();
+    List<Connector> certain = possible.stream().filter(each -> each.names(url)).toList();
+    Set<String> slots = new HashSet<>();
+    if (certain.isEmpty() && !possible.stream().allMatch(each -> slots.add(each.model().slot()))) {
+      throw CommandException.usage(
+          "The settings of the connectors %s do not show which one relays %s"
+              .formatted(possible, outbox.table()),
+          "name it with --connector");
+    }
+    return certain.isEmpty() ? possible : certain;
+  }
+
+  /**
+   * Whether the connector may relay this outbox of a full installation. {@code
+   * OneTableOutboxSource} never does, even if it names the outbox's slot.
+   */
+  private static boolean mayRelay(Connector connector, Outbox outbox, DatabaseUrl url) {
+    ConnectorModel model = connector.model();
+    boolean reads =
+        model.readsSlot()
+            && !model.isOneTable()
+            && outbox.slots().stream().anyMatch(connector::mayRead);
+    return (reads || connector.mayPoll(outbox.table()))
+        && ConnectorModel.mayEqual(model.database(), url.database());
   }
 }

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.checkup.Checkup;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
 import org.outboxconnect.diagnosis.internal.rules.Condition;

@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.outboxconnect.contract.internal.Nearest;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 
 /**
  * Reads the configuration keys below {@code connect-clusters}. Each call of a {@link Section}
@@ -35,7 +35,7 @@ final class ClusterReader {
       section.problem(
           user == null ? "user" : "password", "user and password", "only one", "add it");
     }
-    List<Connector> connectors =
+    List<Watched> connectors =
         section.groups(
             "connectors",
             "The connectors to monitor. By default, those whose `database.hostname`,"
@@ -44,7 +44,7 @@ final class ClusterReader {
                 + " except in the one-table setup.",
             connector -> connector(connector, servers),
             "name",
-            Connector::name);
+            Watched::name);
     return new ConnectClusterConfig(
         requireNonNullElse(name, urls.isEmpty() ? "" : urls.get(0).getAuthority()),
         urls,
@@ -57,7 +57,7 @@ final class ClusterReader {
         connectors.isEmpty() ? servers : List.of());
   }
 
-  private static Connector connector(Section section, List<ServerConfig> servers) {
+  private static Watched connector(Section section, List<ServerConfig> servers) {
     String name = section.required("name", ValueSyntax.TEXT, "Connector name.");
     String given =
         section.optional(
@@ -82,7 +82,7 @@ final class ClusterReader {
           found,
           Nearest.hint(requireNonNullElse(server, ""), names));
     }
-    return new Connector(name, requireNonNullElse(server, ""), slot);
+    return new Watched(name, requireNonNullElse(server, ""), slot);
   }
 
   private static Restart restart(Section section) {

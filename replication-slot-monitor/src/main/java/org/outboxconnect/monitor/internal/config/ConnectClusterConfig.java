@@ -22,7 +22,7 @@ public record ConnectClusterConfig(
     String name,
     List<URI> urls,
     @Nullable Login login,
-    List<Connector> connectors,
+    List<Watched> connectors,
     @Nullable Restart restart,
     List<ServerConfig> discoverFor) {
 
@@ -50,7 +50,7 @@ public record ConnectClusterConfig(
    * @param slot the connector's slot on that server; null if the connector has no slot, or if the
    *     slot's name is to be read from the connector's settings
    */
-  public record Connector(String name, String server, @Nullable String slot) {}
+  public record Watched(String name, String server, @Nullable String slot) {}
 
   /**
    * The restart policy for failed tasks. The backoff doubles with each attempt, and resets once a

@@ -8,6 +8,7 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +20,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -29,9 +31,9 @@ import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.status.ConnectorStatus;
 import org.outboxconnect.diagnosis.internal.thread.SmallThreads;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 
 /**
  * Polls the connectors of one Kafka Connect cluster. The requests run on a separate thread, so that
@@ -84,13 +86,9 @@ final class ClusterWatch implements AutoCloseable {
      * connector's offset, the offset from an earlier poll is filled in.
      */
     Reading<ConnectSample> shown() {
-      Lsn offset = earlierOffset;
-      return offset == null
+      return earlierOffset == null
           ? reading
-          : reading
-              .value()
-              .map(sample -> Reading.known(sample.withCommitted(offset)))
-              .orElse(reading);
+          : reading.map(found -> found.withCommitted(earlierOffset));
     }
 
     @Nullable Lsn lastOffset() {
@@ -151,19 +149,20 @@ final class ClusterWatch implements AutoCloseable {
     return pending;
   }
 
-  private Stream<Connector> connectors(String server) {
+  private Stream<Watched> connectors(String server) {
     return watched.connectors().stream().filter(connector -> connector.server().equals(server));
   }
 
   private void discover(String server) {
-    Reading<Json> listing = guarded(() -> probe.listing(TimeLeft.of(ConnectorProbe.TIMEOUT)));
+    Reading<List<Connector>> listing =
+        guarded(() -> probe.listing(TimeLeft.of(ConnectorProbe.TIMEOUT)));
     if (listing.value().isEmpty()) {
       probe.expireListing();
     }
     Reading<?> before = watched.problem();
     Discovery found = Discovery.of(listing, config, matches);
     if (matches.search(
-        server, samples.get(server), listing.value().orElse(Json.EMPTY), found.connectors())) {
+        server, samples.get(server), listing.value().orElse(List.of()), found.connectors())) {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
@@ -183,7 +182,7 @@ final class ClusterWatch implements AutoCloseable {
     }
   }
 
-  private void read(Connector connector) {
+  private void read(Watched connector) {
     String name = connector.name();
     long started = System.nanoTime();
     ServerSample sample = samples.get(connector.server());
@@ -196,12 +195,15 @@ final class ClusterWatch implements AutoCloseable {
         reading.whyUnknown().filter(Reason.FAILED::equals).isPresent()
             && guarded(() -> Reading.known(probe.isAbsent(name))).value().orElse(false);
     worker = probe.url();
-    ConnectorSettings settings = probe.settings(name);
+    Connector settings = probe.settings(name);
     String slot = connector.slot() == null ? settings.knownSlot() : connector.slot();
     boolean isRunning =
         reading
             .value()
-            .filter(found -> ConnectorProbe.isRunning(found.state(), found.tasks()))
+            .filter(
+                found ->
+                    found.isSaidToRun()
+                        && found.tasks().stream().noneMatch(ConnectSample.Task::isOrphaned))
             .isPresent();
     Lsn earlierOffset = null;
     if (!isDue && isRunning) {
@@ -274,7 +276,7 @@ final class ClusterWatch implements AutoCloseable {
                         current.foundNone() ? worker : null)));
   }
 
-  private ConnectorStatus status(Connector connector) {
+  private ConnectorStatus status(Watched connector) {
     Result result = results.get(connector.name());
     Reading<ConnectSample> reading = Reading.unknown(Reason.NOT_APPLICABLE, NOT_POLLED);
     if (result != null) {

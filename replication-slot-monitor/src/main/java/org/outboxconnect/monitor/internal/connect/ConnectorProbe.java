@@ -9,13 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.connect.Answer;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
-import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
-import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 
@@ -32,13 +30,12 @@ final class ConnectorProbe {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
-  private static final String LISTING = "/connectors?expand=info&expand=status";
-  private static final String UNASSIGNED = "UNASSIGNED";
 
   private final RestClient rest;
   private final WorkerLiveness liveness;
-  private final Map<String, ConnectorSettings> lastSettings = new HashMap<>();
-  private Reading<Json> listing = Reading.unknown(Reason.NOT_APPLICABLE, "not polled yet");
+  private final Map<String, Answer> lastSettings = new HashMap<>();
+  private Reading<List<Connector>> listing =
+      Reading.unknown(Reason.NOT_APPLICABLE, "not polled yet");
   private TimeLeft untilNextListing = TimeLeft.of(Duration.ZERO);
 
   ConnectorProbe(RestClient rest) {
@@ -64,53 +61,37 @@ final class ConnectorProbe {
    */
   Reading<ConnectSample> read(String connector, boolean areOffsetsDue) {
     TimeLeft time = TimeLeft.of(TIMEOUT);
-    Optional<ConnectorSettings> fresh =
-        get(path(connector) + "/config", time).value().map(ConnectorSettings::new);
-    fresh.ifPresent(settings -> lastSettings.put(connector, settings));
-    Reading<Json> response = get(path(connector) + "/status", time);
-    if (response instanceof Reading.Unknown<Json> unknown) {
-      return Reading.unknown(unknown.reason(), unknown.detail());
-    }
-    Json status = response.value().orElseThrow();
-    ConnectorSettings settings = settings(connector);
-    String state = state(status.get("connector"));
-    boolean asks = areOffsetsDue || !isRunning(state, tasks(status));
-    Optional<Json> offsets =
-        asks && fresh.isPresent() ? offsets(connector, settings, time) : Optional.empty();
-    return Reading.known(
-        new ConnectSample(
-            connector,
-            state,
-            liveness.checked(tasks(status), time),
-            offsets.flatMap(settings::committed).orElse(null),
-            rivals(connector, time),
-            settings.capture(),
-            rest.url(),
-            cause(status),
-            offsets.flatMap(settings::gap).orElse(null)));
-  }
-
-  /** Whether a connector and all its tasks are running. */
-  static boolean isRunning(String state, List<Task> tasks) {
-    return state.equals(ConnectSample.RUNNING)
-        && !tasks.isEmpty()
-        && tasks.stream().allMatch(task -> task.state().equals(ConnectSample.RUNNING));
+    Optional<Answer> config = get(path(connector) + "/config", time).value();
+    config.ifPresent(settings -> lastSettings.put(connector, settings));
+    return get(path(connector) + "/status", time)
+        .map(
+            status -> {
+              Connector found =
+                  Connector.of(
+                      connector, lastSettings.getOrDefault(connector, Answer.EMPTY), status);
+              boolean asks = areOffsetsDue || !found.state().equals(ConnectSample.RUNNING);
+              Map<String, Long> offset =
+                  asks && config.isPresent() ? offset(found, time) : Map.of();
+              return found.sample(
+                  found.ownState(),
+                  liveness.checked(found.tasks(), time),
+                  offset,
+                  rivals(found, time),
+                  rest.url());
+            });
   }
 
   /**
-   * Requests the offset that Kafka Connect has stored for the connector, which is the highest LSN
-   * that the connector may confirm to its slot. The result is empty if the offset is unknown. It is
-   * also empty if the connector's settings make the slot advance independently of the offsets, as
-   * Debezium's {@code lsn.flush.mode} can.
+   * Requests the offset that Kafka Connect has stored for the connector. The result is empty if the
+   * offset is unknown, or if the connector's slot advances independently of it.
    */
-  Optional<Lsn> committed(String connector, ConnectorSettings settings, TimeLeft time) {
-    return offsets(connector, settings, time).flatMap(settings::committed);
-  }
-
-  private Optional<Json> offsets(String connector, ConnectorSettings settings, TimeLeft time) {
-    return settings.confirmsByOffsets()
-        ? get(path(connector) + "/offsets", time).value()
-        : Optional.empty();
+  Map<String, Long> offset(Connector connector, TimeLeft time) {
+    return connector.confirmsByOffsets()
+        ? get(path(connector.name()) + "/offsets", time)
+            .map(connector::storedOffset)
+            .value()
+            .orElse(Map.of())
+        : Map.of();
   }
 
   /**
@@ -119,11 +100,15 @@ final class ConnectorProbe {
    * cluster's URL is wrong.
    */
   boolean isAbsent(String connector) {
-    Reading<Json> fresh = get(LISTING, TimeLeft.of(TIMEOUT));
+    Reading<List<Connector>> fresh =
+        get(Connector.LISTING, TimeLeft.of(TIMEOUT)).map(Connector::listed);
     if (fresh.value().isPresent()) {
       listing = fresh;
     }
-    return fresh.value().filter(all -> !all.fields().containsKey(connector)).isPresent();
+    return fresh
+        .value()
+        .filter(all -> all.stream().map(Connector::name).noneMatch(connector::equals))
+        .isPresent();
   }
 
   /** The worker that answered last. */
@@ -132,14 +117,15 @@ final class ConnectorProbe {
   }
 
   /** The connector's settings, from the last successful request for its configuration. */
-  ConnectorSettings settings(String connector) {
-    return lastSettings.getOrDefault(connector, ConnectorSettings.UNKNOWN);
+  Connector settings(String connector) {
+    return Connector.of(
+        connector, lastSettings.getOrDefault(connector, Answer.EMPTY), Answer.EMPTY);
   }
 
   /** Returns all connectors of the cluster. The response is large, so it is cached for a minute. */
-  Reading<Json> listing(TimeLeft time) {
+  Reading<List<Connector>> listing(TimeLeft time) {
     if (untilNextListing.isOver()) {
-      Reading<Json> response = get(LISTING, time);
+      Reading<List<Connector>> response = get(Connector.LISTING, time).map(Connector::listed);
       if (response.value().isPresent() || listing.value().isEmpty()) {
         listing = response;
       }
@@ -154,39 +140,15 @@ final class ConnectorProbe {
   }
 
   /** Other connectors that use the same slot and are not stopped. */
-  private Set<String> rivals(String connector, TimeLeft time) {
-    Json all = listing(time).value().orElse(Json.EMPTY);
-    return all.fields().keySet().stream()
-        .filter(other -> !other.equals(connector))
-        .filter(other -> !state(all.get(other).get("status").get("connector")).equals("STOPPED"))
-        .filter(other -> settings(connector).hasSameSlotAs(settingsIn(all, other)))
+  private Set<String> rivals(Connector connector, TimeLeft time) {
+    return listing(time).value().orElse(List.of()).stream()
+        .filter(other -> !other.ownState().equals("STOPPED") && connector.hasSameSlotAs(other))
+        .map(Connector::name)
+        .filter(name -> !name.equals(connector.name()))
         .collect(Collectors.toSet());
   }
 
-  static ConnectorSettings settingsIn(Json listing, String connector) {
-    return new ConnectorSettings(listing.get(connector).get("info").get("config"));
-  }
-
-  static List<Task> tasks(Json status) {
-    return status.get("tasks").elements().stream()
-        .map(task -> new Task((int) task.number("id"), state(task), task.text("worker_id", "")))
-        .toList();
-  }
-
-  private static @Nullable String cause(Json status) {
-    return Stream.concat(
-            Stream.of(status.get("connector")), status.get("tasks").elements().stream())
-        .map(part -> part.text(Json.TRACE, ""))
-        .filter(cause -> !cause.isEmpty())
-        .findFirst()
-        .orElse(null);
-  }
-
-  private static String state(Json status) {
-    return status.text("state", UNASSIGNED);
-  }
-
-  private Reading<Json> get(String path, TimeLeft time) {
-    return Json.parse(rest.get(path, time));
+  private Reading<Answer> get(String path, TimeLeft time) {
+    return rest.get(path, time).flatMap(Answer::parse);
   }
 }

@@ -3,7 +3,6 @@ package org.outboxconnect.monitor.internal.connect;
 import static org.outboxconnect.contract.internal.connector.ConnectorModel.mayEqual;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -11,12 +10,13 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 import org.outboxconnect.monitor.internal.config.ServerConfig;
 
 /**
@@ -34,9 +34,7 @@ import org.outboxconnect.monitor.internal.config.ServerConfig;
  * @param foundNone whether the cluster has no connector that could belong to a monitored database
  */
 record Discovery(
-    List<Connector> connectors,
-    Reading.@Nullable Unknown<ConnectSample> problem,
-    boolean foundNone) {
+    List<Watched> connectors, Reading.@Nullable Unknown<ConnectSample> problem, boolean foundNone) {
 
   private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127\\..*|\\[?::1]?");
 
@@ -44,15 +42,16 @@ record Discovery(
     return new Discovery(List.of(), new Reading.Unknown<>(reason, detail), false);
   }
 
-  static Discovery of(Reading<Json> response, ConnectClusterConfig cluster, OffsetMatches matches) {
-    if (response instanceof Reading.Unknown<Json> unknown) {
+  static Discovery of(
+      Reading<List<Connector>> response, ConnectClusterConfig cluster, OffsetMatches matches) {
+    if (response instanceof Reading.Unknown<?> unknown) {
       return failed(unknown.reason(), "cannot list the connectors: " + unknown.detail());
     }
-    Json listing = response.value().orElseThrow();
+
     // Find out whether the workers run on the monitor's machine. Only then does "localhost" in a
     // connector's settings mean the same host as it does for the monitor.
     boolean local = cluster.urls().stream().allMatch(u -> LOOPBACK.matcher(u.getHost()).matches());
-    Map<String, Connector> found = new TreeMap<>();
+    Map<String, Watched> found = new TreeMap<>();
     Set<String> undecidable = new TreeSet<>();
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
@@ -62,27 +61,27 @@ record Discovery(
         continue;
       }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
-      for (String name : listing.fields().keySet()) {
-        ConnectorModel settings = ConnectorProbe.settingsIn(listing, name).model();
-        String slot = new ConnectorSettings(settings).knownSlot();
+      for (Connector connector : response.value().orElseThrow()) {
+        String name = connector.name();
+        ConnectorModel settings = connector.model();
+        String slot = connector.knownSlot();
         if (settings.kind() == ConnectorModel.Kind.OTHER
             || !mayEqual(settings.database(), url.database())
             || (slot != null && !server.slots().selects(slot))) {
           continue;
         }
-        if (matches.contains(server.name(), name, settings)) {
-          found.putIfAbsent(name, new Connector(name, server.name(), null));
-        } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
+        if (matches.contains(server.name(), connector)) {
+          found.putIfAbsent(name, new Watched(name, server.name(), null));
+        } else if (!connector.mayHaveAddress(url)) {
           // The connector's address differs from this server's address. Either the connector reads
           // another server, or it reaches this server under another name. If no connector is found
           // at all, the monitor tells the operator that this one may read the database.
           otherAddress.add(name);
-        } else if (ConnectorModel.isReference(
-                settings.host() + settings.port() + settings.database())
+        } else if (!connector.names(url)
             || (!local && LOOPBACK.matcher(settings.host()).matches())) {
           undecidable.add(name);
         } else {
-          found.putIfAbsent(name, new Connector(name, server.name(), null));
+          found.putIfAbsent(name, new Watched(name, server.name(), null));
         }
       }
     }
@@ -94,12 +93,6 @@ record Discovery(
         List.copyOf(found.values()),
         complete ? null : askForName(undecidable),
         found.isEmpty() && undecidable.isEmpty());
-  }
-
-  private static boolean mayUse(ConnectorModel settings, DatabaseUrl.Address address) {
-    String host = settings.host().replaceAll("[\\[\\]]", "").toLowerCase(Locale.ROOT);
-    return mayEqual(host, address.host().toLowerCase(Locale.ROOT))
-        && mayEqual(settings.port(), address.port());
   }
 
   private static Reading.Unknown<ConnectSample> askForName(Set<String> candidates) {

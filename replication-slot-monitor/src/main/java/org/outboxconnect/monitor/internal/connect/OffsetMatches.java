@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.StandaloneTable;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 
 /**
  * Identifies the connector of a one-table setup when the connector's settings do not show which
@@ -37,10 +38,11 @@ final class OffsetMatches {
    * changes.
    */
   private record Match(String server, String connector, List<String> target) {
-    Match(String server, String connector, ConnectorModel settings) {
-      this(
+    static Match of(String server, Connector connector) {
+      ConnectorModel settings = connector.model();
+      return new Match(
           server,
-          connector,
+          connector.name(),
           List.of(settings.host(), settings.port(), settings.database(), settings.slot()));
     }
   }
@@ -49,8 +51,8 @@ final class OffsetMatches {
     this.probe = probe;
   }
 
-  boolean contains(String server, String connector, ConnectorModel settings) {
-    return matches.contains(new Match(server, connector, settings));
+  boolean contains(String server, Connector connector) {
+    return matches.contains(Match.of(server, connector));
   }
 
   /**
@@ -64,7 +66,7 @@ final class OffsetMatches {
    * @return whether there is a new match
    */
   boolean search(
-      String server, @Nullable ServerSample sample, Json listing, List<Connector> known) {
+      String server, @Nullable ServerSample sample, List<Connector> listing, List<Watched> known) {
     if (sample == null || sample.discovery().standaloneTables().isEmpty()) {
       return false;
     }
@@ -72,36 +74,31 @@ final class OffsetMatches {
     TimeLeft time = TimeLeft.of(ConnectorProbe.TIMEOUT);
     boolean isNew = false;
     for (SlotSample slot : sample.slots()) {
-      List<String> candidates =
-          listing.fields().keySet().stream()
-              .filter(name -> mayRead(ConnectorProbe.settingsIn(listing, name), slot, table))
-              .toList();
+      List<Connector> candidates =
+          listing.stream().filter(each -> mayRead(each, slot, table)).toList();
+      List<String> names = candidates.stream().map(Connector::name).toList();
       if (known.stream()
-          .anyMatch(each -> each.server().equals(server) && candidates.contains(each.name()))) {
+          .anyMatch(each -> each.server().equals(server) && names.contains(each.name()))) {
         continue;
       }
-      List<String> fitting =
+      List<Connector> fitting =
           candidates.stream()
-              .filter(name -> known.stream().noneMatch(each -> each.name().equals(name)))
+              .filter(one -> known.stream().noneMatch(each -> each.name().equals(one.name())))
               .filter(
-                  name ->
-                      probe
-                          .committed(name, ConnectorProbe.settingsIn(listing, name), time)
+                  one ->
+                      Connector.committed(probe.offset(one, time))
                           .filter(offset -> OffsetSchedule.fits(offset, slot, sample))
                           .isPresent())
               .toList();
       if (fitting.size() == 1) {
-        String name = fitting.get(0);
-        isNew |=
-            matches.add(new Match(server, name, ConnectorProbe.settingsIn(listing, name).model()));
+        isNew |= matches.add(Match.of(server, fitting.get(0)));
       }
     }
     return isNew;
   }
 
-  private static boolean mayRead(
-      ConnectorSettings settings, SlotSample slot, StandaloneTable table) {
-    Capture capture = settings.capture();
+  private static boolean mayRead(Connector settings, SlotSample slot, StandaloneTable table) {
+    Capture capture = Capture.of(settings.model());
     return capture != null
         && capture.hasOneTableHeartbeat()
         && slot.name().equals(settings.knownSlot())

@@ -83,7 +83,8 @@ public final class SlotConnectors {
         clusters.stream().flatMap(one -> one.results(server)).toList()) {
       String slot = result.slot();
       if (slot != null && result.reading() instanceof Reading.Known<ConnectSample> known) {
-        ConnectSample sample = isCurrent(result) ? known.found() : known.found().withoutCommitted();
+        ConnectSample sample =
+            isCurrent(result) ? known.found() : known.found().withCommitted(null);
         samples.merge(slot, sample, SlotConnectors::withRival);
       }
     }

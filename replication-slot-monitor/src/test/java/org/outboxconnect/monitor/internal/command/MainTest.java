@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
 
 class MainTest {
@@ -195,7 +195,7 @@ class MainTest {
 
     MonitorConfig config = bare.served == null ? bare.polled.get(0) : bare.served;
     assertThat(config.connectClusters().get(0).connectors())
-        .containsExactly(new Connector("a", "db/shop", null), new Connector("b", "db/shop", null));
+        .containsExactly(new Watched("a", "db/shop", null), new Watched("b", "db/shop", null));
   }
 
   @ParameterizedTest

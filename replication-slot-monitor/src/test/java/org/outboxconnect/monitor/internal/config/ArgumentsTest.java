@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 
 /** Configuration from options and {@code PG*} variables, and what a file may omit. */
 class ArgumentsTest {
@@ -60,7 +60,7 @@ class ArgumentsTest {
 
     ConnectClusterConfig cluster = Yaml.load(folder, CLUSTER + one).connectClusters().get(0);
 
-    assertThat(cluster.connectors()).containsExactly(new Connector("a", "db/orders", null));
+    assertThat(cluster.connectors()).containsExactly(new Watched("a", "db/orders", null));
     assertThat(cluster.discoverFor()).isEmpty();
     assertThat(Yaml.problems(folder, CLUSTER + one + "- url: postgres://db/billing\n"))
         .extracting(ConfigProblem::path)

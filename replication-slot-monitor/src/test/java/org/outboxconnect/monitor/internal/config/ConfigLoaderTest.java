@@ -133,7 +133,7 @@ class ConfigLoaderTest {
     ConnectClusterConfig cluster = config.connectClusters().get(0);
     assertThat(cluster.login().password().get()).isEqualTo("hunter2");
     assertThat(cluster.connectors())
-        .containsExactly(new ConnectClusterConfig.Connector("c", "orders", "other"));
+        .containsExactly(new ConnectClusterConfig.Watched("c", "orders", "other"));
     assertThat(cluster.restart())
         .isEqualTo(
             new ConnectClusterConfig.Restart(3, Duration.ofMinutes(1), Duration.ofMinutes(30)));

@@ -18,9 +18,9 @@ import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
-import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Watched;
 import org.outboxconnect.stack.process.Wait;
 
 /** The end of the program is quiet, whatever Kafka Connect does at that moment. */
@@ -96,7 +96,7 @@ class ClosingTest {
         "main",
         List.of(url),
         login,
-        List.of(new Connector("c", "orders", "outbox")),
+        List.of(new Watched("c", "orders", "outbox")),
         new Restart(3, Duration.ofMillis(1), Duration.ofMillis(1)),
         List.of());
   }

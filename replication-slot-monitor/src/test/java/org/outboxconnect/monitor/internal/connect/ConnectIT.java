@@ -303,7 +303,7 @@ class ConnectIT {
             "connect",
             cluster.workers().stream().map(ConnectWorker::restUrl).map(URI::create).toList(),
             null,
-            List.of(new ConnectClusterConfig.Connector("outbox", "db", "outbox")),
+            List.of(new ConnectClusterConfig.Watched("outbox", "db", "outbox")),
             new ConnectClusterConfig.Restart(1_000, Duration.ofMillis(100), Duration.ofSeconds(2)),
             List.of());
     return new MonitorConfig(

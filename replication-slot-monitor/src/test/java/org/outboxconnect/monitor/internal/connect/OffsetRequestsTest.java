@@ -171,7 +171,7 @@ class OffsetRequestsTest {
         "main",
         List.of(worker.url()),
         null,
-        List.of(new ConnectClusterConfig.Connector("c", "orders", Look.SLOT)),
+        List.of(new ConnectClusterConfig.Watched("c", "orders", Look.SLOT)),
         null,
         List.of());
   }

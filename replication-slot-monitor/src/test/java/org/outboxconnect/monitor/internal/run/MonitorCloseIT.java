@@ -86,7 +86,7 @@ class MonitorCloseIT {
                 "main",
                 List.of(URI.create("http://127.0.0.1:1")),
                 null,
-                List.of(new ConnectClusterConfig.Connector("c", "silent", "outbox")),
+                List.of(new ConnectClusterConfig.Watched("c", "silent", "outbox")),
                 null,
                 List.of())),
         List.of(),

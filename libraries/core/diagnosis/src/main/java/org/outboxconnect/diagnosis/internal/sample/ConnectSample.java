@@ -95,16 +95,8 @@ public record ConnectSample(
     return state.equals(RUNNING) && !tasks.isEmpty() && tasks.stream().allMatch(Task::isSaidToRun);
   }
 
-  /**
-   * Returns a copy without the offset. Use it if this sample is older than the sample of the slot,
-   * because the offset then cannot be compared with the slot's position.
-   */
-  public ConnectSample withoutCommitted() {
-    return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure, gap);
-  }
-
-  /** Returns a copy with the given offset. */
-  public ConnectSample withCommitted(Lsn offset) {
+  /** Returns a copy with the given offset, or without one if that is null. */
+  public ConnectSample withCommitted(@Nullable Lsn offset) {
     return new ConnectSample(connector, state, tasks, offset, rivals, capture, url, failure, gap);
   }
 

@@ -3,6 +3,7 @@ package org.outboxconnect.diagnosis.internal.sample;
 import static java.util.Objects.requireNonNull;
 
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The result of a <i>probe</i>, which is one of the monitor's queries. A reading holds either a
@@ -86,6 +87,18 @@ public sealed interface Reading<T> {
   /** The value, if there is one. */
   default Optional<T> value() {
     return this instanceof Known<T> known ? Optional.of(known.found()) : Optional.empty();
+  }
+
+  /** Continues with the value. A reading without one keeps its reason. */
+  default <U> Reading<U> flatMap(Function<T, Reading<U>> next) {
+    return this instanceof Unknown<T> unknown
+        ? new Unknown<>(unknown.reason(), unknown.detail(), unknown.isUnreachable())
+        : next.apply(value().orElseThrow());
+  }
+
+  /** Converts the value. A reading without one keeps its reason. */
+  default <U> Reading<U> map(Function<T, U> convert) {
+    return flatMap(found -> known(convert.apply(found)));
   }
 
   /** Why there is no value; empty if there is one. */

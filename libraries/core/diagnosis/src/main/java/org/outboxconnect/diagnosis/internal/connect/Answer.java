@@ -1,4 +1,4 @@
-package org.outboxconnect.monitor.internal.connect;
+package org.outboxconnect.diagnosis.internal.connect;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.Traces;
@@ -17,42 +16,33 @@ import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 
 /**
- * A response of Kafka Connect's REST API, parsed into a JSON tree of limited size and depth. The
- * tree keeps only the scalar fields that the monitor uses, so it never holds a password or stack
- * trace. A missing node behaves like an empty one.
+ * A response of Kafka Connect's REST API, as a JSON tree of limited depth. A missing node behaves
+ * like an empty one.
  *
  * @param text the value of a scalar; null for an object or an array
  * @param fields the fields of an object, or the elements of an array by index
  */
-record Json(@Nullable String text, Map<String, Json> fields) {
+public record Answer(@Nullable String text, Map<String, Answer> fields) {
 
-  static final Json EMPTY = new Json(null, Map.of());
-
-  /**
-   * The name of the field that holds a stack trace. The tree does not keep the trace itself, but
-   * only a one-line description of the failure's cause.
-   */
-  static final String TRACE = "trace";
+  /** A node without content. */
+  public static final Answer EMPTY = new Answer(null, Map.of());
 
   private static final JsonFactory FACTORY = new JsonFactory();
-  private static final Set<String> KEPT =
-      Set.of("state", "id", "worker_id", "server", "lsn_commit", "lsn_proc");
+
   private static final int MAX_DEPTH = 4;
   private static final int MAX_NODES = 50_000;
 
   /**
-   * Parses a response that must be an object. If parsing fails, the error message never quotes the
-   * response.
+   * Parses the response to a poll, which must be an object. The tree has a limited size, and keeps
+   * only the fields that {@link Connector} interprets. It never holds a password, and has a stack
+   * trace's cause in place of the trace. An error never quotes the response.
    */
-  static Reading<Json> parse(Reading<byte[]> response) {
-    if (response instanceof Reading.Unknown<byte[]> unknown) {
-      return Reading.unknown(unknown.reason(), unknown.detail());
-    }
-    try (JsonParser parser = FACTORY.createParser(response.value().orElseThrow())) {
+  public static Reading<Answer> parse(byte[] response) {
+    try (JsonParser parser = FACTORY.createParser(response)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("Not an object");
       }
-      return Reading.known(read(parser, 0, new int[] {MAX_NODES}));
+      return Reading.known(read(parser, 0, new int[] {MAX_NODES}, false));
     } catch (IOException invalid) {
       return Reading.unknown(
           Reason.FAILED,
@@ -60,34 +50,39 @@ record Json(@Nullable String text, Map<String, Json> fields) {
     }
   }
 
-  private static Json read(JsonParser parser, int depth, int[] budget) throws IOException {
-    Map<String, Json> fields = new HashMap<>();
+  /** Reads an object with all its fields, for a command that checks or changes any setting. */
+  public static Answer complete(JsonParser parser) throws IOException {
+    return parser.nextToken() == JsonToken.START_OBJECT
+        ? read(parser, 0, new int[] {Integer.MAX_VALUE}, true)
+        : EMPTY;
+  }
+
+  private static Answer read(JsonParser parser, int depth, int[] budget, boolean keepsAll)
+      throws IOException {
+    Map<String, Answer> fields = new HashMap<>();
     for (JsonToken token = parser.nextToken(); !token.isStructEnd(); token = parser.nextToken()) {
       if (token == JsonToken.FIELD_NAME) {
         continue;
       }
       String name = requireNonNullElse(parser.currentName(), Integer.toString(fields.size()));
-      Json value = EMPTY;
+      Answer value = EMPTY;
       if (token.isStructStart() && depth < MAX_DEPTH) {
-        value = read(parser, depth + 1, budget);
+        value = read(parser, depth + 1, budget, keepsAll);
       } else if (token.isStructStart()) {
         parser.skipChildren();
-      } else if (token == JsonToken.VALUE_STRING && name.equals(TRACE)) {
-        value = new Json(Traces.cause(parser.getText()), Map.of());
-      } else if (token != JsonToken.VALUE_NULL
-          && (KEPT.contains(name)
-              || ConnectorSettings.GAP_FIELDS.contains(name)
-              || ConnectorSettings.KEYS.contains(name))) {
-        value = new Json(parser.getText(), Map.of());
+      } else if (!keepsAll && token == JsonToken.VALUE_STRING && name.equals("trace")) {
+        value = new Answer(Traces.cause(parser.getText()), Map.of());
+      } else if (token != JsonToken.VALUE_NULL && (keepsAll || Connector.FIELDS.contains(name))) {
+        value = new Answer(parser.getText(), Map.of());
       }
       if (!value.equals(EMPTY) && fields.put(name, value) == null && --budget[0] < 0) {
         throw new IOException("Too many nodes");
       }
     }
-    return new Json(null, Map.copyOf(fields));
+    return new Answer(null, Map.copyOf(fields));
   }
 
-  Json get(String name) {
+  Answer get(String name) {
     return fields.getOrDefault(name, EMPTY);
   }
 
@@ -104,7 +99,7 @@ record Json(@Nullable String text, Map<String, Json> fields) {
     return digits.matches("\\d{1,18}") ? Long.parseLong(digits) : 0;
   }
 
-  List<Json> elements() {
+  List<Answer> elements() {
     return IntStream.range(0, fields.size()).mapToObj(i -> get(Integer.toString(i))).toList();
   }
 }

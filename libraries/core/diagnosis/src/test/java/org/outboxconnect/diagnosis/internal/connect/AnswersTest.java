@@ -1,7 +1,9 @@
-package org.outboxconnect.monitor.internal.connect;
+package org.outboxconnect.diagnosis.internal.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +21,18 @@ class AnswersTest {
 
   @Test
   void should_read_a_status_and_leave_the_trace_out() {
-    Json status =
+    Answer status =
         json(
             """
                 {"name":"outbox","connector":{"state":"RUNNING","worker_id":"a:8083","version":"1"},
                  "tasks":[{"id":0,"state":"FAILED","worker_id":"b:8083","trace":"secret\\n\\tat"},
                           {"id":1,"state":"RUNNING","worker_id":"a:8083"}],"type":"source"}
                 """);
-    assertThat(status.get("connector").text("state", "")).isEqualTo("RUNNING");
-    assertThat(ConnectorProbe.tasks(status))
+    Connector connector = Connector.of("outbox", Answer.EMPTY, status);
+    assertThat(connector.ownState()).isEqualTo("RUNNING");
+    assertThat(connector.state()).isEqualTo("FAILED");
+    assertThat(connector.worker()).isEqualTo("a:8083");
+    assertThat(connector.tasks())
         .containsExactly(new Task(0, "FAILED", "b:8083"), new Task(1, "RUNNING", "a:8083"));
     assertThat(status.toString()).doesNotContain("secret");
   }
@@ -55,13 +60,13 @@ class AnswersTest {
 
   @Test
   void should_keep_no_setting_but_those_it_needs() {
-    ConnectorSettings settings =
+    Connector settings =
         settings(
             """
                 {"name":"outbox","slot.name":"outbox","topic.prefix":"outbox",
                  "database.password":"geheim"}
                 """);
-    assertThat(settings.toString()).doesNotContain("geheim");
+    assertThat(settings.config().toString()).doesNotContain("geheim");
     assertThat(settings.knownSlot()).isEqualTo("outbox");
   }
 
@@ -82,7 +87,7 @@ class AnswersTest {
         """
         {"connector.class":"P","slot.name":"%s","database.hostname":"%s","database.port":"5432"}
         """;
-    ConnectorSettings ours = settings(text.formatted("outbox", "${env:DB}"));
+    Connector ours = settings(text.formatted("outbox", "${env:DB}"));
     assertThat(ours.hasSameSlotAs(settings(text.formatted("outbox", "${env:DB}")))).isTrue();
     assertThat(ours.hasSameSlotAs(settings(text.formatted("outbox", "other")))).isFalse();
     assertThat(ours.hasSameSlotAs(settings(text.formatted("orders", "${env:DB}")))).isFalse();
@@ -91,7 +96,7 @@ class AnswersTest {
 
   @Test
   void should_apply_the_defaults_of_the_cdc_source() {
-    ConnectorSettings ours =
+    Connector ours =
         settings(
             """
             {"connector.class":"org.outboxconnect.connect.OutboxCdcSource","flush.lsn.source":"false"}
@@ -116,21 +121,36 @@ class AnswersTest {
   @Test
   void should_derive_the_slot_and_keep_filters_only_for_debezium() {
     String text = "{\"connector.class\":\"%s\",\"table.include.list\":\"a.b\"}";
-    ConnectorSettings debezium =
+    Connector debezium =
         settings(text.formatted("io.debezium.connector.postgresql.PostgresConnector"));
 
     assertThat(debezium.knownSlot()).isEqualTo("debezium");
-    assertThat(debezium.capture())
+    assertThat(Capture.of(debezium.model()))
         .isEqualTo(new Capture(Map.of("table.include.list", "a.b"), false));
-    assertThat(settings(text.formatted("OutboxCdcSource")).capture()).isNull();
+    assertThat(Capture.of(settings(text.formatted("OutboxCdcSource")).model())).isNull();
     assertThat(settings(text.formatted("PollingOutboxSource")).knownSlot()).isNull();
     assertThat(settings("{\"slot.name\":\"${env:SLOT}\"}").knownSlot()).isNull();
   }
 
   @Test
+  void should_keep_every_setting_and_the_trace_for_a_command() throws IOException {
+    String listing =
+        """
+        {"b":{},"a":{"info":{"config":{"database.password":"geheim"}},
+         "status":{"tasks":[{"id":0,"state":"FAILED","trace":"whole"}]}}}
+        """;
+    Connector first =
+        Connector.listed(Answer.complete(new JsonFactory().createParser(listing))).get(0);
+
+    assertThat(first.config()).isEqualTo(Map.of("database.password", "geheim"));
+    assertThat(first.traces()).isEqualTo("whole");
+    assertThat(first).hasToString("a");
+  }
+
+  @Test
   void should_bound_the_tree() {
     assertThat(parse("{\"a\":[" + "{\"id\":1},".repeat(100_000) + "1]}").value()).isEmpty();
-    assertThat(json("{\"a\":[" + "[],".repeat(100_000) + "1]}")).isEqualTo(Json.EMPTY);
+    assertThat(json("{\"a\":[" + "[],".repeat(100_000) + "1]}")).isEqualTo(Answer.EMPTY);
     assertThat(parse("{\"a\":" + "[".repeat(100_000)).value()).isEmpty();
   }
 
@@ -141,18 +161,18 @@ class AnswersTest {
 
   private static Optional<Lsn> committed(String offsets, String prefix) {
     String text = prefix == null ? "{}" : "{\"topic.prefix\":\"%s\"}".formatted(prefix);
-    return settings(text).committed(json(offsets));
+    return Connector.committed(settings(text).storedOffset(json(offsets)));
   }
 
-  private static ConnectorSettings settings(String text) {
-    return new ConnectorSettings(json(text));
+  private static Connector settings(String text) {
+    return Connector.of("outbox", json(text), Answer.EMPTY);
   }
 
-  private static Json json(String text) {
+  private static Answer json(String text) {
     return parse(text).value().orElseThrow();
   }
 
-  private static Reading<Json> parse(String text) {
-    return Json.parse(Reading.known(text.getBytes(StandardCharsets.UTF_8)));
+  private static Reading<Answer> parse(String text) {
+    return Answer.parse(text.getBytes(StandardCharsets.UTF_8));
   }
 }
