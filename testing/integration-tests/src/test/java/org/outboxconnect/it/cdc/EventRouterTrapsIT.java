@@ -1,5 +1,7 @@
 package org.outboxconnect.it.cdc;
 
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -103,15 +105,24 @@ class EventRouterTrapsIT {
   void should_keep_a_message_away_when_its_prefix_has_a_line_end() throws Exception {
     String everything = PIPELINE.debeziumConnector().value("message.prefix.exclude.list");
     assertThat(everything).isEqualTo("(?s).*");
-    PIPELINE.reconfigure(PIPELINE.debeziumConnector().with("message.prefix.exclude.list", ".*"));
-
-    PIPELINE.run("SELECT pg_logical_emit_message(true, E'outbox.\\nx', 'hostile')");
-    write("Behind");
-    assertThat(PIPELINE.awaitFailure()).contains("message").doesNotContain("hostile");
-
+    String emit = "SELECT pg_logical_emit_message(true, E'outbox.\\nx', 'hostile')";
     PIPELINE.reconfigure(PIPELINE.debeziumConnector());
+
+    PIPELINE.run(emit);
+    write("Behind");
     try (TopicReader events = PIPELINE.reader("Behind.events")) {
       assertThat(events.await(1)).hasSize(1); // it stands behind the message in the WAL
+    }
+    String broker = PIPELINE.stack().broker().bootstrapServers();
+    try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", broker))) {
+      assertThat(admin.listTopics().names().get()).doesNotContain("outbox.message");
+    }
+
+    PIPELINE.stopConnector();
+    PIPELINE.reconfigure(PIPELINE.debeziumConnector().with("message.prefix.exclude.list", ".*"));
+    PIPELINE.run(emit);
+    try (TopicReader messages = PIPELINE.reader("outbox.message")) {
+      assertThat(messages.await(1)).isNotEmpty();
     }
   }
 
