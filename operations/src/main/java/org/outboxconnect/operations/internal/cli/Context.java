@@ -185,7 +185,10 @@ public final class Context implements AutoCloseable {
     return options.valueOf("connect", options.connect).isPresent();
   }
 
-  /** Returns the Kafka Connect client. Throws a usage error without {@code --connect}. */
+  /** Whether {@code --connect} is on the command line, and not only in the environment. */
+public boolean hasConnectOption() { return options.connect != null; }
+
+/** Returns the Kafka Connect client. Throws a usage error without {@code --connect}. */
   public ConnectClient connect() {
     if (connect == null) {
       connect =

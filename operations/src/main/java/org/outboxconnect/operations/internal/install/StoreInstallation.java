@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.install;
 
+import org.outboxconnect.contract.internal.Hinted;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -32,8 +33,11 @@ record StoreInstallation(Context context, ChangeOptions change) {
    */
   ExitCode install(@Nullable String table, boolean withInbox, boolean printsScript)
       throws Exception {
-    StoreAdmin store = context.store();
-    List<Installable> parts = new ArrayList<>();
+    Plan plan = new Plan(context);
+if (table != null && !printsScript) {
+ rejectConnect(plan, "install creates a connector only for PostgreSQL", "POST what `outboxctl config render` prints");
+}
+StoreAdmin store = context.store(); List<Installable> parts = new ArrayList<>();
     Stream.ofNullable(table).map(store::outbox).forEach(parts::add);
     if (table == null || withInbox || store.inbox().isInstalled()) {
       parts.add(store.inbox());
@@ -52,7 +56,6 @@ record StoreInstallation(Context context, ChangeOptions change) {
     }
     List<Installable.Change> changes =
         parts.stream().flatMap(part -> part.installation().stream()).toList();
-    Plan plan = new Plan(context);
     for (Finding finding : store.check()) {
       if (OBSTACLES.contains(finding.rule())) {
         throw CommandException.refused(finding.problem(), finding.fix());
@@ -63,10 +66,7 @@ record StoreInstallation(Context context, ChangeOptions change) {
       }
     }
     changes.forEach(each -> plan.step(each.description(), each.action()::run));
-    if (context.hasConnect()) {
-      plan.warn(
-          "install creates a connector only for PostgreSQL. [Hint: POST what outboxctl config render prints]");
-    }
+    
     if (change.apply(plan)) {
       context
           .output()
@@ -78,7 +78,10 @@ record StoreInstallation(Context context, ChangeOptions change) {
     return ExitCode.OK;
   }
 
-  ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception {
+  ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception { Plan plan = new Plan(context);
+if (!inboxOnly) {
+ rejectConnect(plan, "uninstall deletes a connector only for PostgreSQL", "first delete it through Connect's REST API");
+}
     StoreAdmin store = context.store();
     // Always include the default table name "outbox", even if the store does not list such an
     // outbox. This finds the objects that an interrupted installation has left.
@@ -89,7 +92,6 @@ record StoreInstallation(Context context, ChangeOptions change) {
                 .distinct()
                 .map(store::outbox)
                 .toList();
-    Plan plan = new Plan(context);
     for (Installable part : parts) {
       Plan.Action check =
           () ->
@@ -117,13 +119,19 @@ record StoreInstallation(Context context, ChangeOptions change) {
                   ? "Undelivered events are lost."
                   : "Stop the writers first: an event that is written during the removal is lost.");
     }
-    if (context.hasConnect() && !inboxOnly) {
-      plan.warn(
-          "uninstall deletes a connector only for PostgreSQL. [Hint: delete it through Connect's REST API first]");
-    }
+    
     if (change.apply(plan)) {
       context.output().message("The %s is removed.".formatted(inboxOnly ? "inbox" : "outbox"));
     }
     return ExitCode.OK;
   }
+
+/** Refuses {@code --connect}. Its variable causes only a warning, because it serves all commands. */
+private void rejectConnect(Plan plan, String problem, String remedy) {
+ if (context.hasConnectOption()) {
+  throw CommandException.usage(problem + ". Nothing was changed", "omit --connect, and " + remedy);
+ } else if (context.hasConnect()) {
+  plan.warn(new Hinted(problem, remedy).message());
+ }
+}
 }

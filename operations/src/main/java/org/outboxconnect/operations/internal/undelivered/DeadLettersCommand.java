@@ -121,14 +121,14 @@ public final class DeadLettersCommand {
 
   /** The base class of the commands that retry or discard the selected dead letters. */
   abstract static class Change extends OfConsumer {
-    @Mixin private Selection selection = new Selection();
+    @Mixin Selection selection = new Selection();
     @Mixin ChangeOptions change = new ChangeOptions();
 
-    DeadLetters select(Context context, Plan plan) {
+    DeadLetters selected(Context context) {
       DeadLetters table = select(context, selection.isAll() ? null : selection.ids());
       if (!selection.isAll()) {
-        selection.warnOfMissing(
-            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, plan);
+        selection.reportMissing(
+            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, context.output());
       }
       return table;
     }
@@ -139,7 +139,7 @@ public final class DeadLettersCommand {
      */
     List<Count> remaining(Context context, DeadLetters retried) {
       return selection.isAll()
-          ? select(context, (List<String>) null).counts()
+          ? select(context, null).counts()
           : retried.remaining();
     }
 
@@ -167,13 +167,12 @@ public final class DeadLettersCommand {
     protected ExitCode run(Context context) throws Exception {
       Duration patience = Times.duration("--wait", wait);
       Plan plan = new Plan(context);
-      DeadLetters table = select(context, plan);
+      DeadLetters table = selected(context);
       List<Count> counts = table.counts();
       if (!counts.isEmpty()) {
         plan.step("Request a retry of " + describe(counts), table::requestRetry);
       }
-      if (!change.apply(plan)) {
-        return ExitCode.OK;
+      if (!change.apply(plan)) { return selection.exitCode();
       }
       if (!awaitConsumers(context.output(), table, counts, patience)) {
         throw CommandException.refused(
@@ -188,8 +187,7 @@ public final class DeadLettersCommand {
                 + " remain: they failed again, are new, wait for an earlier record, or are not in the dead-letter topic",
             "see `outboxctl dead-letters list`, and the consumer's log");
       }
-      context.output().message("Applied " + describe(counts) + ".");
-      return ExitCode.OK;
+      context.output().message("Applied " + describe(counts) + "."); return selection.exitCode();
     }
 
     private static boolean awaitConsumers(
@@ -218,7 +216,7 @@ public final class DeadLettersCommand {
     @Override
     protected ExitCode run(Context context) throws Exception {
       Plan plan = new Plan(context);
-      DeadLetters table = select(context, plan);
+      DeadLetters table = selected(context);
       List<Count> counts = table.counts();
       if (counts.size() > 1) {
         throw CommandException.usage(
@@ -228,9 +226,7 @@ public final class DeadLettersCommand {
         plan.warn("The consumer will never apply these records.");
       }
       if (change.apply(plan)) {
-        context.output().message("Discarded.");
-      }
-      return ExitCode.OK;
+        context.output().message("Discarded."); } return selection.exitCode();
     }
   }
 }

@@ -89,14 +89,14 @@ abstract class ParkedChange extends Subcommand {
       }
     }
     staysBlocked |= filter.reportUnknownTopics(plan);
-    selection.warnOfMissing(found, "parked", plan);
+    selection.reportMissing(found, "parked", plan.context().output());
     if (warning != null && !plan.isEmpty()) {
       plan.warn(warning);
     }
     if (change.apply(plan)) {
       plan.context().output().message(done);
     }
-    return staysBlocked ? ExitCode.FINDINGS : ExitCode.OK;
+    return staysBlocked ? ExitCode.FINDINGS : selection.exitCode();
   }
 
   private void planListed(Plan plan, OutboxAdmin outbox, @Nullable List<String> named) {

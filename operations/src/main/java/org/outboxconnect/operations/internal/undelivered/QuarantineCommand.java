@@ -142,7 +142,7 @@ public final class QuarantineCommand {
       Quarantine quarantine = read(context, selected.and(id -> retry));
       List<Entry> entries =
           quarantine.entries().stream().filter(each -> selected.test(each.id())).toList();
-      selection.warnOfMissing(entries.stream().map(Entry::id).toList(), STATE, plan);
+      selection.reportMissing(entries.stream().map(Entry::id).toList(), STATE, context.output());
       if (quarantine.mayHaveForeignEntries() && !entries.isEmpty()) {
         if (retry && !(anyOrigin() && !selection.isAll())) {
           throw CommandException.refused(
@@ -174,9 +174,7 @@ public final class QuarantineCommand {
             .message(
                 retry
                     ? "Written. An event that is still invalid is quarantined again."
-                    : "Discarded.");
-      }
-      return ExitCode.OK;
+                    : "Discarded."); } return selection.exitCode();
     }
 
     private static void resolve(

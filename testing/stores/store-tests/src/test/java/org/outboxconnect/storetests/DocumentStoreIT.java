@@ -344,11 +344,7 @@ abstract class DocumentStoreIT<S extends TestStore> {
         .contains("outbox")
         .doesNotContain("Cannot", "Exception", "SLF4J", "INFO");
     assertThat(inThisJvm(1, "uninstall --yes")).contains("--discard-undelivered");
-    assertThat(
-            inThisJvm(
-                0,
-                "uninstall --yes --discard-undelivered --connect http://127.0.0.1:" + store.port()))
-        .contains("deletes a connector only for PostgreSQL");
+    inThisJvm(0, "uninstall --yes --discard-undelivered");
     assertThat(store.admin().outboxes()).isEmpty();
     tools.removeVendorJars();
     assertThat(tools.outboxctl(2, "status")).contains("all jars").doesNotContain("\tat ");
