@@ -58,13 +58,13 @@ class ArgumentsTest {
   void should_read_times(String text, Instant expected) {
     Clock clock = Clock.fixed(Instant.parse("2026-03-10T00:00:00Z"), ZoneOffset.ofHours(9));
 
-    assertThat(Times.time("--since", text, clock).instant()).isEqualTo(expected);
+    assertThat(Times.time("--since", text, clock, reading -> {})).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"2026-03-01T09:30:00", "01/03/2026", "2026-02-30", "2", "-2h", "2M", ""})
   void should_refuse_ambiguous_times(String text) {
-    assertThatThrownBy(() -> Times.time("--since", text, Clock.systemUTC()))
+    assertThatThrownBy(() -> Times.time("--since", text, Clock.systemUTC(), reading -> {}))
         .isInstanceOf(CommandException.class);
   }
 }

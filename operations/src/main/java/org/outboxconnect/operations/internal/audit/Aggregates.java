@@ -36,7 +36,7 @@ final class Aggregates {
     if (found != HashIndex.NONE) {
       return found;
     }
-    hashes[size] = hash(key);
+    hashes[size] = MurmurHash2.hash64(key, key.length);
     // Hash the key as Kafka's default partitioner does, so that defaultPartition() can compute the
     // key's partition without storing the key.
     partitionHashes[size] = MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE;
@@ -46,17 +46,8 @@ final class Aggregates {
   }
 
   int find(int topic, byte[] key) {
-    long hash = hash(key);
+    long hash = MurmurHash2.hash64(key, key.length);
     return index.find(hash + topic, each -> hashes[each] == hash && topics[each] == topic);
-  }
-
-  /** Computes the 64-bit FNV-1a hash of a key. */
-  private static long hash(byte[] key) {
-    long hash = 0xCBF29CE484222325L;
-    for (byte each : key) {
-      hash = (hash ^ (each & 0xFF)) * 0x100000001B3L;
-    }
-    return hash;
   }
 
   int topic(int aggregate) {

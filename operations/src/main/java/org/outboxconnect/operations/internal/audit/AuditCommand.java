@@ -122,12 +122,10 @@ public final class AuditCommand extends Subcommand {
   }
 
   private static @Nullable String time(Context context, String option, @Nullable String text) {
-    if (text == null) {
-      return null;
-    }
-    Times.Time time = Times.time(option, text, context.terminal().clock());
-    context.output().message(time.reading());
-    return time.instant().toString();
+    return text == null
+        ? null
+        : Times.time(option, text, context.terminal().clock(), context.output()::message)
+            .toString();
   }
 
   private static long heapRows() {

@@ -1,5 +1,7 @@
 package org.outboxconnect.operations.internal.audit;
 
+import static org.outboxconnect.contract.internal.TopicNaming.DEFAULT_PATTERN;
+
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.config.AbstractConfig;
@@ -28,9 +30,6 @@ public final class Routing {
   public static final String PATTERN_HELP =
       "How topics are named. Default: as the connector does with --connect, otherwise"
           + " $${aggregate_type}.events.";
-
-  private static final String DEFAULT_PATTERN = TopicNaming.DEFAULT_PATTERN;
-  private static final String HINT = "give the topic names with --topic-pattern";
 
   private final ConnectorModel connector;
   private final ConnectorModel naming;
@@ -98,7 +97,8 @@ public final class Routing {
           ? aggregateType.substring(Envelope.TYPE_PREFIX.length())
           : naming.topicOf(aggregateType);
     } catch (IllegalArgumentException unresolved) {
-      throw CommandException.usage("Cannot derive topic names from " + source, HINT);
+      throw CommandException.usage(
+          "Cannot derive topic names from " + source, "give the topic names with --topic-pattern");
     }
   }
 

@@ -1,7 +1,5 @@
 package org.outboxconnect.operations.internal.audit;
 
-import static java.util.Objects.requireNonNull;
-
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +12,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Progress;
@@ -99,19 +96,13 @@ final class Topics {
       throws ExecutionException, InterruptedException {
     List<TopicPartition> partitions;
     try {
-      partitions =
-          consumer.partitionsFor(name).stream()
-              .map(each -> new TopicPartition(name, each.partition()))
-              .toList();
+      partitions = Kafka.partitions(consumer, name);
     } catch (InvalidTopicException illegalName) {
       return List.of();
     }
     if (!partitions.isEmpty()) {
       partitionCounts.put(name, partitions.size());
-      ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
-      var config =
-          requireNonNull(kafka.admin().describeConfigs(List.of(topic)).all().get().get(topic));
-      if (config.get("cleanup.policy").value().contains("compact")) {
+      if (kafka.setting(name, "cleanup.policy").contains("compact")) {
         compacted.add(name);
       }
     }

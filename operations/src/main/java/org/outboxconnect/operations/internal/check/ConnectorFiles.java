@@ -2,14 +2,9 @@ package org.outboxconnect.operations.internal.check;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Properties;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.TextFile;
 
@@ -46,7 +41,7 @@ final class ConnectorFiles {
         .noneMatch(key -> !key.equals("config") && CONNECTOR_KEY.matcher(key).matches())) {
       return Map.of();
     }
-    String json = Json.MAPPER.valueToTree(settings).toString();
+    String json = Json.text(settings);
     Limits.require(name, json);
     return Map.of(name, json);
   }
@@ -67,15 +62,6 @@ final class ConnectorFiles {
 
   static Map<String, String> properties(Path file, String text) {
     Limits.requireFewItems(file.toString(), text.lines().count());
-    Properties properties = new Properties();
-    try {
-      properties.load(new StringReader(text));
-    } catch (IOException | IllegalArgumentException invalid) {
-      throw CommandException.usage(
-          "[%s] is not a valid properties file".formatted(file), "double each backslash");
-    }
-    Map<String, String> settings = new TreeMap<>();
-    properties.stringPropertyNames().forEach(key -> settings.put(key, properties.getProperty(key)));
-    return settings;
+    return TextFile.properties(file, text);
   }
 }

@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.check;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Json;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
@@ -130,13 +130,13 @@ final class StrimziFile {
       // Skip connector.class, because Strimzi ignores that key in spec.config. Strimzi takes the
       // class from spec.class, which is added below.
       if (!key(entry).equals("connector.class")) {
-        members.add(quoted(key(entry)) + ":" + value(entry.getValueNode()));
+        members.add(Json.text(key(entry)) + ":" + value(entry.getValueNode()));
       }
     }
     spec.flatMap(node -> child(node, "class"))
         .ifPresent(type -> members.add("\"connector.class\":" + value(type)));
     String name = text(child(resource, "metadata").flatMap(node -> child(node, "name")));
-    return "{\"name\":%s,\"config\":{%s}}".formatted(quoted(name), String.join(",", members));
+    return "{\"name\":%s,\"config\":{%s}}".formatted(Json.text(name), String.join(",", members));
   }
 
   /**
@@ -198,11 +198,7 @@ final class StrimziFile {
 
   private static String value(Node node) {
     return node instanceof ScalarNode scalar && !scalar.getTag().equals(Tag.NULL)
-        ? quoted(scalar.getValue())
+        ? Json.text(scalar.getValue())
         : "null";
-  }
-
-  private static String quoted(String text) {
-    return TextNode.valueOf(text).toString();
   }
 }

@@ -64,7 +64,7 @@ public final class CleanupCommand extends Subcommand {
       throw CommandException.usage("--every is zero", "use 1s or more");
     }
     Round first = plan(context, retention);
-    Plan plan = first.asPlan();
+    Plan plan = first.plan;
     if (interval == null) {
       change.apply(plan);
       first.reportCompleted();
@@ -102,11 +102,15 @@ public final class CleanupCommand extends Subcommand {
     StoreAdmin store = context.store();
     Round round = new Round(context);
     for (OutboxAdmin outbox : selected.allBesideInbox(store)) {
-      addOutbox(round, outbox, retention);
+      round.add(
+          outbox.name(),
+          "Delete the rows of %s that were published more than %s ago"
+              .formatted(outbox.name(), Times.format(retention)),
+          () -> outbox.cleanUp(retention));
       if (adopted) {
         PostgresDatabase database = context.database();
         database
-            .query(ADOPTED, row -> row.getString(1), outbox.name())
+            .texts(ADOPTED, outbox.name())
             .forEach(source -> addAdopted(round, database, source, retention));
       }
       Instant cutoff = context.terminal().clock().instant().minus(retention);
@@ -114,11 +118,11 @@ public final class CleanupCommand extends Subcommand {
           .expiry()
           .ifPresentOrElse(
               setting ->
-                  round.skip(
+                  round.plan.warn(
                       "The database deletes the published events of %s by itself, whatever --keep is. [Hint: to keep them longer, raise %s]"
                           .formatted(outbox.name(), setting)),
               () ->
-                  round.note(
+                  round.plan.note(
                       "--keep %s keeps the events of %s that were published since %s."
                           .formatted(keep, outbox.name(), cutoff)));
     }
@@ -128,21 +132,10 @@ public final class CleanupCommand extends Subcommand {
     return round;
   }
 
-  private static void addOutbox(Round round, OutboxAdmin outbox, Duration retention) {
-    String table = outbox.name();
-    round.add(
-        table,
-        "deleted",
-        "Delete the rows of %s that were published more than %s ago"
-            .formatted(table, Times.format(retention)),
-        () -> outbox.cleanUp(retention));
-  }
-
   private static void addAdopted(
       Round round, PostgresDatabase database, String table, Duration retention) {
     round.add(
         table,
-        "deleted",
         "Delete the forwarded rows of %s that are older than %s"
             .formatted(table, Times.format(retention)),
         () -> {

@@ -18,10 +18,10 @@ final class InboxPruning {
     if (!context.hasKafka()) {
       String reason = "The inbox is not pruned. [Hint: add --bootstrap-server]";
       // Without the inbox's options, a cleanup of outboxes may leave the inbox to the application.
-      if (round.isEmpty() || options.isGiven()) {
+      if (round.plan.isEmpty() || options.isGiven()) {
         round.refuse(reason);
       } else {
-        round.skip(reason);
+        round.plan.warn(reason);
       }
       return;
     }
@@ -29,7 +29,6 @@ final class InboxPruning {
     if (pruner != null) {
       round.add(
           "inbox",
-          "deleted",
           "Delete the inbox rows older than %s, if Kafka cannot redeliver their records"
               .formatted(keep),
           () -> deleted(pruner.prune()));

@@ -17,58 +17,43 @@ import org.outboxconnect.storeadmin.internal.StoreAdminException;
  */
 final class Round {
 
-  /** The action of a job, which returns the number of rows that it changed. */
+  /** The action of a job, which returns the number of rows that it deleted. */
   @FunctionalInterface
   interface Work {
     long run() throws SQLException;
   }
 
-  private record Job(String table, String outcome, String description, Work work) {}
+  private record Job(String table, String description, Work work) {}
 
   record Result(String table, String outcome, long rows) {}
+
+  /** The steps, notes and warnings of this round, for the user to confirm. */
+  final Plan plan;
 
   private final Context context;
   private final Output output;
   private final List<Job> jobs = new ArrayList<>();
-  private final List<String> notes = new ArrayList<>();
-  private final List<String> skipped = new ArrayList<>();
+
   private final List<Result> results = new ArrayList<>();
   private final List<String> completed = new ArrayList<>();
   private ExitCode exitCode = ExitCode.OK;
 
   Round(Context context) {
+    this.plan = new Plan(context);
     this.context = context;
     this.output = context.output();
   }
 
-  void add(String table, String outcome, String description, Work work) {
-    jobs.add(new Job(table, outcome, description, work));
-  }
-
-  void note(String text) {
-    notes.add(text);
-  }
-
-  void skip(String reason) {
-    skipped.add(reason);
+  void add(String table, String description, Work work) {
+    Job job = new Job(table, description, work);
+    jobs.add(job);
+    plan.step(description, () -> run(job));
   }
 
   /** Skips a job that the user has asked for, so that the round fails. */
   void refuse(String reason) {
-    skip(reason);
+    plan.warn(reason);
     exitCode = ExitCode.FINDINGS;
-  }
-
-  boolean isEmpty() {
-    return jobs.isEmpty();
-  }
-
-  Plan asPlan() {
-    Plan plan = new Plan(context);
-    jobs.forEach(job -> plan.step(job.description(), () -> run(job)));
-    notes.forEach(plan::note);
-    skipped.forEach(plan::warn);
-    return plan;
   }
 
   void run() {
@@ -78,11 +63,11 @@ final class Round {
   private void run(Job job) {
     try {
       long rows = job.work().run();
-      results.add(new Result(job.table(), job.outcome(), rows));
+      results.add(new Result(job.table(), "deleted", rows));
       completed.add(job.description());
       output.field("results", results);
       if (rows > 0) {
-        output.message("%s: %s %d rows.".formatted(job.table(), job.outcome(), rows));
+        output.message("%s: deleted %d rows.".formatted(job.table(), rows));
       }
     } catch (SQLException | CommandException | StoreAdminException failure) {
       CommandException explained = Failures.explain(failure, context);
@@ -92,8 +77,8 @@ final class Round {
   }
 
   /**
-   * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from
-   * {@link #asPlan} has been applied.
+   * Sets the output field {@code completed} to the jobs that succeeded. Call it after the {@link
+   * #plan} has been applied.
    *
    * <p>The plan writes the same field, but with a wrong value. This class catches the exception of
    * a failed job, so the plan does not see the failure, and lists that job as completed too. This

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /** Formats values for a terminal. */
@@ -22,9 +21,7 @@ final class Cells {
     } else if (value.isNull() || (value.isContainerNode() && value.isEmpty())) {
       return "-";
     } else if (value.isArray()) {
-      return StreamSupport.stream(value.spliterator(), false)
-          .map(Cells::of)
-          .collect(Collectors.joining(", "));
+      return value.valueStream().map(Cells::of).collect(Collectors.joining(", "));
     }
     return TerminalText.printable(value.isObject() ? value.toString() : value.asText());
   }

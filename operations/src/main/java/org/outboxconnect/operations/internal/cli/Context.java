@@ -186,9 +186,11 @@ public final class Context implements AutoCloseable {
   }
 
   /** Whether {@code --connect} is on the command line, and not only in the environment. */
-public boolean hasConnectOption() { return options.connect != null; }
+  public boolean hasConnectOption() {
+    return options.connect != null;
+  }
 
-/** Returns the Kafka Connect client. Throws a usage error without {@code --connect}. */
+  /** Returns the Kafka Connect client. Throws a usage error without {@code --connect}. */
   public ConnectClient connect() {
     if (connect == null) {
       connect =
@@ -198,6 +200,11 @@ public boolean hasConnectOption() { return options.connect != null; }
                   .orElseThrow(() -> missing("Kafka Connect", "--connect http://host:8083")));
     }
     return connect;
+  }
+
+  /** Returns all connectors of the cluster; none without {@code --connect}. */
+  public List<Connector> connectors() {
+    return hasConnect() ? connect().connectors() : List.of();
   }
 
   /** The value of {@code --connector}. */

@@ -32,6 +32,11 @@ public final class Json {
 
   private Json() {}
 
+  /** Formats a value as JSON on one line. A string is quoted, as in Java and YAML. */
+  public static String text(Object value) {
+    return tree(value).toString();
+  }
+
   /**
    * Converts a value to a JSON tree in which instants and durations keep their Java type, so that
    * {@link Cells} can format them for a terminal.

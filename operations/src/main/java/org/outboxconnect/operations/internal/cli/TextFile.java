@@ -3,10 +3,14 @@ package org.outboxconnect.operations.internal.cli;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
 import org.outboxconnect.diagnosis.internal.file.FileTrouble;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
@@ -66,5 +70,19 @@ public final class TextFile {
           "Cannot read [%s]: %s".formatted(file, FileTrouble.whenReading(failure)),
           "check the path and its permissions");
     }
+  }
+
+  /** Parses the text of a properties file. */
+  public static Map<String, String> properties(Path file, String text) {
+    Properties properties = new Properties();
+    try {
+      properties.load(new StringReader(text));
+    } catch (IOException | IllegalArgumentException invalid) {
+      throw CommandException.usage(
+          "[%s] is not a valid properties file".formatted(file), "double each backslash");
+    }
+    Map<String, String> settings = new TreeMap<>();
+    properties.stringPropertyNames().forEach(key -> settings.put(key, properties.getProperty(key)));
+    return settings;
   }
 }

@@ -8,6 +8,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.DurationText;
 
 /** Reads the times and durations in arguments. */
@@ -26,37 +27,35 @@ public final class Times {
   private Times() {}
 
   /**
-   * A time from the command line.
+   * Reads one of the {@link #FORMS}. A time of day without an offset is ambiguous and refused.
    *
-   * @param reading a sentence that tells the user how the argument was interpreted. A command
-   *     prints it, for example with the list of changes that the user is asked to confirm
+   * @param readings receives a sentence that tells the user how the argument was interpreted
    */
-  public record Time(Instant instant, String reading) {}
-
-  /** Reads one of the {@link #FORMS}. A time of day without an offset is ambiguous and refused. */
-  public static Time time(String option, String text, Clock clock) {
+  public static Instant time(String option, String text, Clock clock, Consumer<String> readings) {
     String value = text.strip();
+    Instant instant;
+    String suffix = "";
     try {
       if (DurationText.parse(value).isPresent()) {
-        return read(option, value, clock.instant().minus(duration(option, value)), " ago");
+        instant = clock.instant().minus(duration(option, value));
+        suffix = " ago";
       } else if (value.matches("\\d{4}-\\d\\d-\\d\\d")) {
-        Instant midnight = LocalDate.parse(value).atStartOfDay(ZoneOffset.UTC).toInstant();
-        return read(option, value, midnight, ", midnight UTC");
+        instant = LocalDate.parse(value).atStartOfDay(ZoneOffset.UTC).toInstant();
+        suffix = ", midnight UTC";
+      } else {
+        // Also accept the form that psql prints: a space instead of the T, and an offset of whole
+        // hours. An offset without a colon, such as +0100, is accepted too.
+        String iso = value.toUpperCase(Locale.ROOT).replaceFirst(" ", "T").replace(" ", "");
+        instant =
+            OffsetDateTime.parse(iso.replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2")).toInstant();
       }
-      // Also accept the form that psql prints: a space instead of the T, and an offset of whole
-      // hours. An offset without a colon, such as +0100, is accepted too.
-      String iso = value.toUpperCase(Locale.ROOT).replaceFirst(" ", "T").replace(" ", "");
-      iso = iso.replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2");
-      return read(option, value, OffsetDateTime.parse(iso).toInstant(), "");
     } catch (DateTimeParseException invalid) {
       throw CommandException.usage(
           "%s [%s] is not a date, a time with an offset, or an age".formatted(option, text),
           "use " + FORMS);
     }
-  }
-
-  private static Time read(String option, String text, Instant instant, String suffix) {
-    return new Time(instant, "%s is %s (%s%s).".formatted(option, instant, text, suffix));
+    readings.accept("%s is %s (%s%s).".formatted(option, instant, value, suffix));
+    return instant;
   }
 
   /** Reads a duration such as {@code 90s}, {@code 2h} or {@code 1d12h}. */

@@ -63,9 +63,7 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
     String name = database.url().database();
     for (Shared shared :
         database.query(
-            SHARED,
-            row -> new Shared(row.getString(1), row.getString(2)),
-            (Object) roles.names())) {
+            SHARED, row -> new Shared(row.getString(1), row.getString(2)), roles.names())) {
       report.warn(
           "access-shared-roles",
           name,
@@ -74,13 +72,13 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
           "One service can write or read the events of another",
           "in each of these databases, grant CONNECT to its own logins and revoke it from PUBLIC (docs/guides/security.md#several-services-on-one-server)");
     }
-    List<String> others = database.query(OTHER_REPLICATORS, row -> row.getString(1));
+    List<String> others = database.texts(OTHER_REPLICATORS);
     if (!others.isEmpty()) {
       String kept =
           database.text(
               "SELECT string_agg(quote_ident(rolname), ', ' ORDER BY rolname) FROM pg_roles AS login WHERE quote_ident(rolname) <> ALL (?::text[]) AND "
                   + MAY_CONNECT,
-              (Object) others.toArray(String[]::new));
+              others);
       report.warn(
           "access-replication",
           name,

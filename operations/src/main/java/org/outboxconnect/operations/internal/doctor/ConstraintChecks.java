@@ -26,7 +26,7 @@ record ConstraintChecks(PostgresDatabase database, Report report) {
 
   void run(List<Outbox> outboxes) throws SQLException {
     for (String table : outboxes.stream().filter(Outbox::needsSlot).map(Outbox::table).toList()) {
-      List<String> found = database.query(CONSTRAINTS, row -> row.getString(1), table, table);
+      List<String> found = database.texts(CONSTRAINTS, table, table);
       if (!found.isEmpty()) {
         report.advise(
             "outbox-constraints",

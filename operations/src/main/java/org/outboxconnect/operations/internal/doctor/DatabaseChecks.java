@@ -157,11 +157,11 @@ final class DatabaseChecks {
    * the command is not scheduled.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
-    String[] slots =
+    List<String> slots =
         outboxes.stream()
             .filter(each -> each.needsSlot() && !report.has("outbox-problem", each.table()))
             .flatMap(each -> each.slots().stream())
-            .toArray(String[]::new);
+            .toList();
     String limit = database.text("SELECT nullif(current_setting('max_slot_wal_keep_size'), '-1')");
     String risk =
         limit == null
@@ -169,9 +169,7 @@ final class DatabaseChecks {
             : "it retains up to %s of WAL, until PostgreSQL invalidates it".formatted(limit);
     for (Unprotected each :
         database.query(
-            UNPROTECTED,
-            row -> new Unprotected(row.getString(1), row.getString(2)),
-            (Object) slots)) {
+            UNPROTECTED, row -> new Unprotected(row.getString(1), row.getString(2)), slots)) {
       Hinted text = each.describe(risk);
       if (report.isProduction) {
         report.warn(
@@ -219,7 +217,7 @@ final class DatabaseChecks {
   }
 
   private void slots(Outbox state) throws SQLException {
-    String[] slots = state.slots().toArray(String[]::new);
+    List<String> slots = state.slots();
     String walLevel = database.text("SHOW wal_level");
     if (!"logical".equals(walLevel)) {
       report.error(
@@ -229,9 +227,7 @@ final class DatabaseChecks {
           "No slot can be created, so the connector cannot stream events",
           "run `ALTER SYSTEM SET wal_level = logical`, and restart PostgreSQL; or run `outboxctl install --relay polling`");
     }
-    for (String other :
-        database.query(
-            IN_OTHER_PUBLICATIONS, row -> row.getString(1), state.table(), state.publication())) {
+    for (String other : database.texts(IN_OTHER_PUBLICATIONS, state.table(), state.publication())) {
       report.error(
           "two-relays",
           state.table(),
@@ -242,8 +238,7 @@ final class DatabaseChecks {
               .formatted(Sql.identifier(other), state.table()));
     }
     boolean hasStandby = report.isProduction && database.holds(ProductionChecks.HAS_STANDBY);
-    for (String slot :
-        database.query(WITHOUT_FAILOVER, row -> row.getString(1), slots, hasStandby)) {
+    for (String slot : database.texts(WITHOUT_FAILOVER, slots, hasStandby)) {
       report.warn(
           "failover-unsafe",
           "slot " + slot,

@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -50,33 +49,27 @@ public final class DoctorCommand extends Subcommand {
   private final List<Relay> relays = new ArrayList<>();
 
   @Override
-  protected ExitCode run(Context context) throws IOException {
-    if (listsRules) {
-      return RuleList.print(context.output());
-    } else if (production) {
-      throw CommandException.usage(
-          "--production checks only a setup on PostgreSQL",
-          "omit it, and see docs/stores.md#in-production");
-    }
-    InboxChecks inbox = new InboxChecks(inboxOptions);
-    Report report = new Report(context, production);
-    Cluster cluster = Cluster.read(context);
-    StoreChecks store = new StoreChecks(context, report, cluster);
-    boolean database = report.attempt("The database", () -> store.run(StoreChecks::withStoreName));
-    checkConnect(context, report, cluster, store, false);
-    return finish(context, report, database ? inbox : null);
+  protected ExitCode run(Context context) {
+    return check(context, false);
   }
 
   @Override
-  protected ExitCode runOnPostgres(Context context) throws IOException {
+  protected ExitCode runOnPostgres(Context context) {
+    return check(context, true);
+  }
+
+  private ExitCode check(Context context, boolean isPostgres) {
     if (listsRules) {
       return RuleList.print(context.output());
-    }
-    if (production && !(context.hasDatabase() && context.hasConnect() && context.hasKafka())) {
+    } else if (production && !isPostgres) {
+      throw CommandException.usage(
+          "--production checks only a setup on PostgreSQL",
+          "omit it, and see docs/stores.md#in-production");
+    } else if (production
+        && !(context.hasDatabase() && context.hasConnect() && context.hasKafka())) {
       throw CommandException.usage(
           "--production has to check every server", "give --url, --connect and --bootstrap-server");
-    }
-    if (!context.hasDatabase() && !context.hasConnect() && !context.hasKafka()) {
+    } else if (!context.hasDatabase() && !context.hasConnect() && !context.hasKafka()) {
       throw CommandException.usage(
           "No server is given", "add --url, --connect or --bootstrap-server, or all three");
     }
@@ -84,14 +77,13 @@ public final class DoctorCommand extends Subcommand {
     Report report = new Report(context, production);
     Cluster cluster = Cluster.read(context);
     StoreChecks store = new StoreChecks(context, report, cluster);
-    boolean database =
-        report.server(
-            "The database",
-            context.hasDatabase(),
-            "--url",
-            () -> outboxes.addAll(new DatabaseChecks(context, report, store).run()));
-    boolean connect = checkConnect(context, report, cluster, store, database);
-    if (database) {
+    Report.Check ofDatabase =
+        isPostgres
+            ? () -> outboxes.addAll(new DatabaseChecks(context, report, store).run())
+            : () -> store.run(StoreChecks::withStoreName);
+    boolean database = report.server("The database", context.hasDatabase(), "--url", ofDatabase);
+    boolean connect = checkConnect(context, report, cluster, store, database && isPostgres);
+    if (database && isPostgres) {
       report.attempt(
           "Neighbours",
           () -> new NeighbourChecks(context, report, connect).run(outboxes, connectors, relays));
@@ -113,8 +105,7 @@ public final class DoctorCommand extends Subcommand {
         });
   }
 
-  private ExitCode finish(Context context, Report report, @Nullable InboxChecks inbox)
-      throws IOException {
+  private ExitCode finish(Context context, Report report, @Nullable InboxChecks inbox) {
     boolean kafka =
         report.server(
             "Kafka",

@@ -69,9 +69,8 @@ final class GrantChecks {
     }
     for (Outbox state : outboxes) {
       List<String> missing =
-          database.query(
+          database.texts(
               MISSING,
-              row -> row.getString(1),
               roles.name("relay"),
               roles.name("poller"),
               roles.name("writer"),
@@ -111,7 +110,7 @@ final class GrantChecks {
     // From PostgreSQL 16 on, INHERIT is a setting of each grant. In older versions, it is an
     // attribute of the member role.
     boolean isPerGrant = database.number("SHOW server_version_num") >= 160_000;
-    for (String member : database.query(NOT_INHERITING, row -> row.getString(1), writer)) {
+    for (String member : database.texts(NOT_INHERITING, writer)) {
       report.advise(
           "writer-noinherit",
           "Role %s is a member of %s without inheriting its privileges, so it can write events only after SET ROLE. [Hint: run `%s`]"

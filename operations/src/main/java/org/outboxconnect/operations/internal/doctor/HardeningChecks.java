@@ -58,7 +58,7 @@ record HardeningChecks(PostgresDatabase database, Report report) {
       """;
 
   void systemViews() throws SQLException {
-    List<String> grants = database.query(MISSING_GRANTS, row -> row.getString(1));
+    List<String> grants = database.texts(MISSING_GRANTS);
     if (!grants.isEmpty()) {
       report.advise(
           "catalog-denied",
@@ -68,23 +68,25 @@ record HardeningChecks(PostgresDatabase database, Report report) {
   }
 
   void inboxRowSecurity(String schema) throws SQLException {
-    List<String> commands = database.query(INBOX_WITHOUT_POLICY, row -> row.getString(1), schema);
-    if (!commands.isEmpty()) {
-      report.advise(
-          "row-security",
-          "%d of the inbox's tables have row-level security without a policy, so only their owner can consume events. Their grants already limit who reads them. [Hint: run `%s`, and exempt the schema from the event trigger that enables it]"
-              .formatted(commands.size(), String.join("; ", commands)));
-    }
+    rowSecurity(
+        "inbox",
+        "only their owner can consume events",
+        database.texts(INBOX_WITHOUT_POLICY, schema));
   }
 
   void rowSecurity(List<String> outboxes) throws SQLException {
-    String[] tables = outboxes.toArray(String[]::new);
-    List<String> commands = database.query(WITHOUT_POLICY, row -> row.getString(1), tables, tables);
+    rowSecurity(
+        "outbox",
+        "relays fail, and monitors see no rows",
+        database.texts(WITHOUT_POLICY, outboxes, outboxes));
+  }
+
+  private void rowSecurity(String part, String effect, List<String> commands) {
     if (!commands.isEmpty()) {
       report.advise(
           "row-security",
-          "%d of the outbox's tables have row-level security without a policy, so relays fail, and monitors see no rows. Their grants already limit who reads them. [Hint: run `%s`, and exempt the schema from the event trigger that enables it]"
-              .formatted(commands.size(), String.join("; ", commands)));
+          "%d of the %s's tables have row-level security without a policy, so %s. Their grants already limit who reads them. [Hint: run `%s`, and exempt the schema from the event trigger that enables it]"
+              .formatted(commands.size(), part, effect, String.join("; ", commands)));
     }
   }
 }

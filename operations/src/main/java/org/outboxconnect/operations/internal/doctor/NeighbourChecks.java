@@ -19,7 +19,7 @@ import org.outboxconnect.schema.internal.WidePublications;
  * Checks how the tables of Outbox Connect ("our tables") affect the backups, the other slots and
  * the other connectors of their database.
  */
-final class NeighbourChecks {
+record NeighbourChecks(Context context, Report report, boolean hasConnect) {
 
   private static final String OTHER_SLOTS =
       "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT temporary AND slot_name <> ALL (?::text[]) ORDER BY 1";
@@ -40,16 +40,6 @@ final class NeighbourChecks {
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
 
-  private final Context context;
-  private final Report report;
-  private final boolean hasConnect;
-
-  NeighbourChecks(Context context, Report report, boolean hasConnect) {
-    this.context = context;
-    this.report = report;
-    this.hasConnect = hasConnect;
-  }
-
   void run(List<Outbox> outboxes, List<Connector> all, List<Relay> relays) throws SQLException {
     Tables tables = Tables.read(context.database());
     if (tables.ours().isEmpty()) {
@@ -60,10 +50,8 @@ final class NeighbourChecks {
         report.advise("dump-denied", role.warning(tables));
       }
     }
-    String[] own =
-        outboxes.stream().flatMap(state -> state.slots().stream()).toArray(String[]::new);
-    for (String slot :
-        context.database().query(OTHER_SLOTS, row -> row.getString(1), (Object) own)) {
+    List<String> own = outboxes.stream().flatMap(state -> state.slots().stream()).toList();
+    for (String slot : context.database().texts(OTHER_SLOTS, own)) {
       Optional<Connector> reader =
           all.stream()
               .filter(each -> each.model().slot().equals(slot) && mayUseDatabase(each))
@@ -161,10 +149,7 @@ final class NeighbourChecks {
   private void tables(Connector neighbour, Tables tables) throws SQLException {
     List<String> ours = tables.ours().stream().map(Tables.Table::plainName).toList();
     List<String> captured =
-        context
-            .database()
-            .query(PUBLISHED_TABLES, row -> row.getString(1), neighbour.model().publication())
-            .stream()
+        context.database().texts(PUBLISHED_TABLES, neighbour.model().publication()).stream()
             .filter(ours::contains)
             .filter(
                 table ->

@@ -8,9 +8,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.acl.AclBindingFilter;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
@@ -111,21 +108,13 @@ record ProductionChecks(Context context, Report report) {
           EXPOSED,
           step(3) + ", and check the listener that the workers use");
     }
-    try {
-      context.kafka().admin().describeAcls(AclBindingFilter.ANY).values().get();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof SecurityDisabledException) {
-        report.warn(
-            "kafka-acls",
-            "Kafka",
-            "The brokers have no authorizer",
-            "Every client can read, write and delete events",
-            "set authorizer.class.name, and " + step(2));
-      } else if (!(e.getCause() instanceof AuthorizationException)) {
-        // Rethrow every failure except a denied request. A denial is fine, because it proves that
-        // the brokers have an authorizer.
-        throw e;
-      }
+    if (!context.kafka().hasAuthorizer()) {
+      report.warn(
+          "kafka-acls",
+          "Kafka",
+          "The brokers have no authorizer",
+          "Every client can read, write and delete events",
+          "set authorizer.class.name, and " + step(2));
     }
   }
 

@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.doctor;
 
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
-import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
@@ -15,10 +14,6 @@ record Relay(Connector connector, List<Outbox> outboxes) {
 
   static String subject(Connector connector) {
     return "connector " + connector.name();
-  }
-
-  static String json(Connector connector) {
-    return Json.MAPPER.valueToTree(connector.config()).toString();
   }
 
   long number(String key, long fallback) {

@@ -15,6 +15,7 @@ import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Readers;
 
@@ -22,18 +23,10 @@ import org.outboxconnect.operations.internal.server.Readers;
  * Finds the connector of each outbox, and checks the connector's settings. It also compares the
  * settings with the outbox's entry in the table {@code outbox_registry}.
  */
-final class RelayChecks {
+record RelayChecks(Context context, Report report) {
 
   private static final Set<String> NOT_ABOUT_DELIVERY =
       Set.of("secret-in-plain-text", "topic-with-one-replica");
-
-  private final Context context;
-  private final Report report;
-
-  RelayChecks(Context context, Report report) {
-    this.context = context;
-    this.report = report;
-  }
 
   List<Relay> run(List<Outbox> outboxes, List<Connector> all, boolean hasDatabase)
       throws Exception {
@@ -111,7 +104,7 @@ final class RelayChecks {
     }
     Set<String> reported = new HashSet<>();
     RecordFormat format = new RecordFormat(context, report, relay);
-    for (Finding finding : ConnectorCheck.check(Relay.json(connector))) {
+    for (Finding finding : ConnectorCheck.check(Json.text(connector.config()))) {
       // If the outboxes are known, drop ConnectorCheck's warning that a table filter may exclude
       // the outbox. ConnectorCheck does not see the database, so it has to guess the outbox's name.
       // The connector's own validation, below, compares the filters with the actual outboxes.
@@ -176,7 +169,7 @@ final class RelayChecks {
     Map<String, String> configs =
         all.stream()
             .filter(one -> one.model().readsSlot())
-            .collect(Collectors.toMap(Connector::name, Relay::json));
+            .collect(Collectors.toMap(Connector::name, one -> Json.text(one.config())));
     for (Finding finding : ConnectorCheck.checkTogether(configs, Optional.empty())) {
       relays.stream()
           .filter(name -> finding.message().contains("[" + name + "]"))

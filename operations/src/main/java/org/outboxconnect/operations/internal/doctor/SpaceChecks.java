@@ -42,9 +42,7 @@ record SpaceChecks(PostgresDatabase database, Report report) {
   private record Table(String name, String size) {}
 
   void run(List<String> outboxes) throws SQLException {
-    for (String index :
-        database.query(
-            INVALID_INDEXES, row -> row.getString(1), (Object) outboxes.toArray(String[]::new))) {
+    for (String index : database.texts(INVALID_INDEXES, outboxes)) {
       boolean isLeftover = index.matches(".*_cc(new|old)\\d*\"?");
       report.advise(
           "index-invalid",
@@ -53,9 +51,7 @@ record SpaceChecks(PostgresDatabase database, Report report) {
     }
     for (Table table :
         database.query(
-            MOSTLY_EMPTY,
-            row -> new Table(row.getString(1), row.getString(2)),
-            (Object) outboxes.toArray(String[]::new))) {
+            MOSTLY_EMPTY, row -> new Table(row.getString(1), row.getString(2)), outboxes)) {
       report.advise(
           "space-unused",
           "%1$s takes %2$s, and is nearly empty. New rows reuse that space. [Hint: to return it, run `VACUUM (TRUNCATE) %1$s` and `REINDEX TABLE CONCURRENTLY %1$s` while no standby runs pg_dump or a long query]"

@@ -57,7 +57,7 @@ record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
       """;
 
   void run() throws SQLException {
-    database.query(STRAY, this::add, (Object) roles.names());
+    database.query(STRAY, this::add, roles.names());
   }
 
   private String add(ResultSet row) throws SQLException {

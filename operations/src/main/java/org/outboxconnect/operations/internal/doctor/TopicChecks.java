@@ -145,6 +145,7 @@ final class TopicChecks {
    */
   private Set<String> topicsOf(Relay relay, Set<String> existing) throws Exception {
     Connector connector = relay.connector();
+    ConnectorModel model = connector.model();
     String path = ConnectorModel.path(connector.name()) + "/topics";
     Set<String> topics = new TreeSet<>();
     context
@@ -166,20 +167,11 @@ final class TopicChecks {
                     "create it, and resend its events with outboxctl replay; if it is retired, run "
                         + context.connect().curl("PUT", connector.name(), "/topics/reset")));
     List<String> types =
-        new ArrayList<>(
-            List.of(
-                connector
-                    .model()
-                    .setting(relay.connector().model().ruleKey("aggregate.types"), "")
-                    .split("\\s*,\\s*")));
+        new ArrayList<>(ConnectorModel.split(model.setting(model.ruleKey("aggregate.types"), "")));
     for (Outbox state : relay.outboxes()) {
       report.ifPermitted(
           "Topics that have no event yet",
-          () ->
-              types.addAll(
-                  context
-                      .database()
-                      .query(AGGREGATE_TYPES.formatted(state.table()), row -> row.getString(1))));
+          () -> types.addAll(context.database().texts(AGGREGATE_TYPES.formatted(state.table()))));
     }
     try {
       types.stream()

@@ -198,9 +198,9 @@ final class Adoption {
     List<String> publications =
         arguments.containsKey("publication_name")
             ? List.of(arguments.get("publication_name"))
-            : database.query(
+            : database.texts(
                 "SELECT pubname FROM pg_publication_tables WHERE format('%I.%I', schemaname, tablename) = ?",
-                row -> row.getString(1), table);
+                table);
     if (publications.size() != 1) {
       throw CommandException.usage(
           "Expected one publication with %s, found %s".formatted(table, publications),

@@ -30,6 +30,7 @@ import org.outboxconnect.operations.internal.server.Readers;
 final class Deployment {
 
   private static final String CLASS = "connector.class";
+  private static final String CDC_SOURCE = "org.outboxconnect.connect.OutboxCdcSource";
 
   /** The connectors with the settings that they will have once the plan is applied. */
   final List<Rendered> connectors = new ArrayList<>();
@@ -89,16 +90,16 @@ final class Deployment {
         isPolling
             ? Readers.hasPoller(context.database())
             : !target.planned().slots(context.database(), "active").isEmpty();
-    if (isRead || isPolling || target.inUse() || move != null || takesLeftoverSlot()) {
+    if (isRead
+        || isPolling
+        || target.inUse()
+        || move != null
+        || target.takesLeftoverSlot(context.database())) {
       existing.addAll(readers.confirmed());
     }
     if (isRead) {
       existing.addAll(readers.unconfirmed());
     }
-  }
-
-  private boolean takesLeftoverSlot() throws SQLException {
-    return target.takesLeftoverSlot(context.database());
   }
 
   private List<Rendered> render() {
@@ -133,7 +134,7 @@ final class Deployment {
     }
     requireNameIsHonored();
     if (move != null) {
-      worker.requirePlugin(requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS)));
+      worker.requirePlugin(CDC_SOURCE);
     }
     List<String> active = target.planned().slots(context.database(), "active");
     for (Rendered wanted : render()) {
@@ -253,7 +254,8 @@ final class Deployment {
           "A config provider supplies the login role of connector [%s], and that role needs further privileges"
               .formatted(move.connector()),
           "name it with --db-user");
-    } else if (move != null || (takesLeftoverSlot() && !ConnectorModel.isReference(user))) {
+    } else if (move != null
+        || (target.takesLeftoverSlot(context.database()) && !ConnectorModel.isReference(user))) {
       // The connector remains from a one-table setup, or from an installation whose schema was
       // dropped. Its login role therefore lacks the group role of this installation.
       login.plan(user, null);
@@ -322,14 +324,13 @@ final class Deployment {
 
   private Rendered planExisting(Plan plan, Connector connector) {
     Rendered result = withOptions(connector);
-    if (isMoved(connector)) {
+    boolean isDebezium = connector.model().isDebezium();
+    if (isMoved(connector) || (isDebezium && readers.confirmed().contains(connector))) {
       result = planMove(plan, connector);
-    } else if (!connector.model().isDebezium()) {
-      planSettings(plan, connector, result);
-    } else if (!readers.confirmed().contains(connector)) {
+    } else if (isDebezium) {
       plan.warn(readers.doubt() + ". If it does, add --connector to move it to OutboxCdcSource.");
     } else {
-      result = planMove(plan, connector);
+      planSettings(plan, connector, result);
     }
     warnOfUnusedTopicPattern(plan, result);
     return result;
@@ -337,7 +338,7 @@ final class Deployment {
 
   private Rendered planMove(Plan plan, Connector connector) {
     Rendered result = onCdcSource(connector);
-    worker.requirePlugin(requireNonNull(result.config().get(CLASS)));
+
     plan.step(
         "Move connector %s to OutboxCdcSource%s, with its offsets and other settings"
                 .formatted(connector, result.model().carriesBytes() ? " and OutboxConverter" : "")
@@ -352,7 +353,7 @@ final class Deployment {
   }
 
   private Rendered withOptions(Connector connector) {
-    Rendered result = new Rendered(connector.name(), new LinkedHashMap<>(connector.config()));
+    Rendered result = Rendered.copyOf(connector);
     result.config().putAll(changes);
     options.applySettings(result.config());
     return result;
@@ -381,7 +382,8 @@ final class Deployment {
             key ->
                 key.matches(
                     "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
-    result.config().put(CLASS, requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS)));
+    worker.requirePlugin(CDC_SOURCE);
+    result.config().put(CLASS, CDC_SOURCE);
     if (result.model().setting("value.converter", "").endsWith("StringConverter")
         && !keepsConverter
         && worker.hasPlugin(Connector.CONVERTER)) {

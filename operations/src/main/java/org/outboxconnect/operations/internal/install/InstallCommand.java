@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -24,8 +25,10 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.ServerRisks;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -242,15 +245,9 @@ public final class InstallCommand extends Subcommand {
 
   /** An upgrade records a possible gap if the previous release has lost its slot. */
   private static void warnOfGaps(Context context) throws SQLException {
-    PostgresDatabase database = context.database();
-    for (Outbox outbox : Registry.all(database)) {
-      String gap =
-          database.text(
-              "SELECT possible_gap FROM outbox_registry WHERE outbox_table = ?::regclass",
-              outbox.table());
-      if (gap != null) {
-        context.output().warning(Outbox.gapWarning(database, outbox.table(), gap));
-      }
+    for (Outbox outbox : Registry.all(context.database())) {
+      RelayStatus status = context.store().outbox(outbox.table()).status();
+      Snapshot.describe(status, Set.of(Condition.POSSIBLE_GAP)).forEach(context.output()::warning);
     }
   }
 

@@ -43,7 +43,7 @@ public final class LeftoverSlot {
    */
   static boolean fits(PostgresDatabase database, Outbox outbox) throws SQLException {
     if (!outbox.slot().equals(outbox.publication())
-        || !slots(database).containsAll(outbox.slots())) {
+        || !database.texts(SLOTS).containsAll(outbox.slots())) {
       return false;
     }
     for (String slot : outbox.slots()) {
@@ -60,7 +60,8 @@ public final class LeftoverSlot {
    */
   public static Optional<String> remedy(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    List<Outbox> found = slots(database).stream().map(LeftoverSlot::outboxOf).distinct().toList();
+    List<Outbox> found =
+        database.texts(SLOTS).stream().map(LeftoverSlot::outboxOf).distinct().toList();
     return found.size() == 1 && fits(database, found.get(0))
         ? Optional.of(remedy(context, found.get(0)))
         : Optional.empty();
@@ -80,10 +81,6 @@ public final class LeftoverSlot {
             needsConnect ? " --connect URL" : "");
   }
 
-  private static List<String> slots(PostgresDatabase database) throws SQLException {
-    return database.query(SLOTS, row -> row.getString(1));
-  }
-
   private static Outbox outboxOf(String slot) {
     Matcher shard = SHARD.matcher(slot);
     Outbox outbox = Outbox.unregistered("outbox");
@@ -100,10 +97,7 @@ public final class LeftoverSlot {
    */
   private static boolean isRegistered(PostgresDatabase database, String slot) throws SQLException {
     for (String home : Migrations.homes(database, SchemaScripts.OUTBOX)) {
-      boolean mayRead =
-          database.holds(
-              "SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') FROM pg_class WHERE relnamespace = ?::regnamespace AND relname = 'outbox_slots'",
-              Sql.identifier(home));
+      boolean mayRead = database.mayRead(home, "outbox_slots");
       if (mayRead && isMigratedAgain(database, home, slot)) {
         continue;
       }
@@ -121,7 +115,7 @@ public final class LeftoverSlot {
   private static boolean lists(PostgresDatabase database, String home, String table, String slot)
       throws SQLException {
     String name = Sql.identifier(home) + "." + table;
-    return database.holds("SELECT has_table_privilege(to_regclass(?), 'SELECT')", name)
+    return database.mayRead(home, table)
         && database.holds("SELECT true FROM %s WHERE slot_name = ?".formatted(name), slot);
   }
 

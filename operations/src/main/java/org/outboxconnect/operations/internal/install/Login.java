@@ -103,9 +103,8 @@ final class Login {
   }
 
   private List<String> existingRoles() throws SQLException {
-    return database.query(
+    return database.texts(
         "SELECT rolname FROM pg_roles WHERE shobj_description(oid, 'pg_authid') IN (?, ?) AND pg_has_role(oid, to_regrole(?), 'USAGE')",
-        row -> row.getString(1),
         comment(true),
         comment(false),
         roles.name(purpose()));

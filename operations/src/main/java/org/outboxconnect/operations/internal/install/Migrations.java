@@ -4,7 +4,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -35,8 +34,6 @@ import org.outboxconnect.schema.internal.WidePublications;
  *     applied
  */
 record Migrations(SchemaScripts part, String schema, int installed) {
-
-  private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
   private static final int REGISTRY_VERSION = 5;
   private static final int LAST_TO_BLOCK_WRITERS = Registry.CONVERTED_VERSION;
@@ -97,17 +94,17 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     if (homes.size() > 1) {
       throw CommandException.usage(
           "The database has an %s in each of the schemas %s, and nothing shows which one is yours. Nothing was changed"
-              .formatted(name(part), homes),
+              .formatted(SchemaPart.of(part), homes),
           "name your service's schema with --schema");
     }
     Optional<String> home = usualHome(database, part);
     if (home.isEmpty() && !homes.isEmpty()) {
       throw CommandException.usage(
           "The database has an %s in %s, which is not on the search path"
-              .formatted(name(part), homes),
+              .formatted(SchemaPart.of(part), homes),
           "name that schema, or one for a new installation, with --schema");
     }
-    return home.orElse(SEPARATE_SCHEMA);
+    return home.orElse(Installations.OWN_SCHEMA);
   }
 
   /**
@@ -117,13 +114,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   static Optional<String> usualHome(PostgresDatabase database, SchemaScripts part)
       throws SQLException {
     List<String> homes = homes(database, part);
-    return Stream.concat(searchPath(database).stream(), Stream.of(SEPARATE_SCHEMA))
+    List<String> searchPath = database.texts("SELECT unnest(current_schemas(false))");
+    return Stream.concat(searchPath.stream(), Stream.of(Installations.OWN_SCHEMA))
         .filter(schema -> homes.equals(List.of(schema)))
         .findFirst();
-  }
-
-  private static List<String> searchPath(PostgresDatabase database) throws SQLException {
-    return database.query("SELECT unnest(current_schemas(false))", row -> row.getString(1));
   }
 
   /** Returns the schemas in which any version of the outbox or inbox is installed. */
@@ -139,13 +133,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return Namesakes.read(database.connection(), SchemaPart.of(part), schema, installed);
   }
 
-  private static String name(SchemaScripts part) {
-    return part.name().toLowerCase(Locale.ROOT);
-  }
-
   /** Returns "outbox" or "inbox". */
   String name() {
-    return name(part);
+    return SchemaPart.of(part).toString();
   }
 
   /**
@@ -254,7 +244,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     try {
       namesakes.requireNoObstacle();
     } catch (NameTakenException taken) {
-      String other = schema.equals(SEPARATE_SCHEMA) ? "NAME" : SEPARATE_SCHEMA;
+      String other = schema.equals(Installations.OWN_SCHEMA) ? "NAME" : Installations.OWN_SCHEMA;
       throw CommandException.refused(
           taken.problem(),
           installed == 0
@@ -287,10 +277,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
    * the user can restore the ownership.
    */
   private void warnOfSeized(Plan plan, Namesakes namesakes) throws SQLException {
-    String[] foreign =
-        namesakes.foreign().stream().map(SchemaObject::signature).toArray(String[]::new);
-    for (String object :
-        plan.context().database().query(SEIZED, row -> row.getString(1), schema, foreign)) {
+    List<String> foreign = namesakes.foreign().stream().map(SchemaObject::signature).toList();
+    for (String object : plan.context().database().texts(SEIZED, schema, foreign)) {
       plan.context()
           .output()
           .warning(
@@ -344,10 +332,16 @@ record Migrations(SchemaScripts part, String schema, int installed) {
         installed == 0
             ? "Install version %d of the %s in schema %s"
                 .formatted(part.scripts().size(), name(), schema)
-            : "Apply the %s migrations V%d to V%d in schema %s"
-                .formatted(name(), installed + 1, part.scripts().size(), schema),
+            : describe(installed + 1, part.scripts().size()),
         printed,
         action);
+  }
+
+  /** Describes the step that applies the migrations from one version to another. */
+  String describe(int first, int last) {
+    String versions =
+        first == last ? "migration V" + first : "migrations V%d to V%d".formatted(first, last);
+    return "Apply the %s %s in schema %s".formatted(name(), versions, schema);
   }
 
   /** Applies the missing migrations. */

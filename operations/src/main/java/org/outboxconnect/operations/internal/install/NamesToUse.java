@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Json;
+import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
@@ -13,39 +14,32 @@ import org.outboxconnect.operations.internal.server.Roles;
  */
 final class NamesToUse {
 
-  private static final String WRITE_FUNCTION =
-      "SELECT format('%I.%I', name[1], name[2] || '_write') FROM parse_ident(?) AS name";
-
   private NamesToUse() {}
 
   /** Call it after the plan has been applied. A part that the plan did not install is null. */
   static void print(Context context, @Nullable OutboxSetup outbox, @Nullable Migrations inbox)
       throws SQLException {
     if (outbox != null && !outbox.target.inUse()) {
-      printOutbox(context, outbox.target.planned().table());
+      printOutbox(context, outbox.target.planned());
     }
     if (inbox != null && inbox.installed() == 0) {
       context
           .output()
           .message(
               "Build an Inbox with inSchema(%1$s), and an InboxConsumer with schema(%1$s)."
-                  .formatted(javaString(inbox.schema())));
+                  .formatted(Json.text(inbox.schema())));
     }
   }
 
-  private static void printOutbox(Context context, String table) throws SQLException {
+  private static void printOutbox(Context context, Outbox outbox) throws SQLException {
     PostgresDatabase database = context.database();
     context
         .output()
         .message(
             "Build the OutboxWriter with table(%s), or call %s(...) in SQL. The service's role must be a member of %s, which --writer grants."
                 .formatted(
-                    javaString(table),
-                    database.text(WRITE_FUNCTION, table),
+                    Json.text(outbox.table()),
+                    outbox.function(database, "_write"),
                     Roles.find(database).orElseThrow().name("writer")));
-  }
-
-  private static String javaString(String text) {
-    return Json.MAPPER.valueToTree(text).toString();
   }
 }

@@ -103,14 +103,13 @@ record OneTableMove(Control control, String table, Connector connector) {
    * slot. They are never that outbox's relay, so {@link Readers} leaves them out.
    */
   static List<Connector> onSlotOf(Context context, Outbox outbox) {
-    return (context.hasConnect() ? context.connect().connectors() : List.<Connector>of())
-        .stream()
-            .filter(each -> each.model().isOneTable() && each.model().slot().equals(outbox.slot()))
-            .filter(
-                each ->
-                    each.names(context.database().url())
-                        || context.connectorName().filter(each::hasName).isPresent())
-            .toList();
+    return context.connectors().stream()
+        .filter(each -> each.model().isOneTable() && each.model().slot().equals(outbox.slot()))
+        .filter(
+            each ->
+                each.names(context.database().url())
+                    || context.connectorName().filter(each::hasName).isPresent())
+        .toList();
   }
 
   private static boolean mayBeOneTable(PostgresDatabase database, ConnectorModel model) {

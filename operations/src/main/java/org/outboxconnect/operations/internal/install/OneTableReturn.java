@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
@@ -89,14 +88,11 @@ final class OneTableReturn {
   void plan(Plan plan) throws SQLException {
     if (!context.hasConnect()) {
       throw CommandException.usage("--to-one-table changes the connector", "add --connect");
-    } else if (!Registry.isConverted(database)) {
-      throw CommandException.refused(
-          "The outbox is older than V%d".formatted(Registry.CONVERTED_VERSION),
-          "run `outboxctl install` first");
     }
+    Registry.requireConverted(database);
     Outbox outbox = outbox();
     Connector connector = connector(outbox);
-    Rendered result = new Rendered(connector.name(), new LinkedHashMap<>(connector.config()));
+    Rendered result = Rendered.copyOf(connector);
     result.config().put("connector.class", CLASS);
     result.config().replace(connector.model().ruleKey("on.violation"), "park", "fail");
     Worker worker = new Worker(context, Relay.CDC);
@@ -153,14 +149,14 @@ final class OneTableReturn {
           "Slot [%s] also carries the events of %s".formatted(outbox.slot(), other),
           "give that table a relay of its own first");
     }
-    Undelivered undelivered = new Undelivered(database, List.of(outbox), List.of(outbox));
+
     requireOnlySlot(outbox);
     if (connector.state().equals("RUNNING")) {
       plan.step(
           "Wait until the relay has delivered the events that were written so far",
           () -> {
             String lsn = requireNonNull(database.text("SELECT outbox_wal_end()"));
-            if (!control.await(() -> !undelivered.isReading(lsn))) {
+            if (!control.await(() -> outbox.slotsBehind(database, lsn).isEmpty())) {
               throw CommandException.refused(
                   "The relay did not catch up. Nothing was changed", "run `outboxctl status`");
             }

@@ -62,11 +62,11 @@ final class OutboxChoice {
   private static List<Outbox> ofNamedConnector(Context context, List<Outbox> outboxes)
       throws SQLException {
     String name = context.connectorName().orElse(null);
-    if (name == null || !context.hasConnect()) {
+    if (name == null) {
       return List.of();
     }
     List<Connector> named =
-        context.connect().connectors().stream().filter(each -> each.hasName(name)).toList();
+        context.connectors().stream().filter(each -> each.hasName(name)).toList();
     DatabaseUrl url = context.database().url();
     return outboxes.stream()
         .filter(outbox -> !Readers.relaying(outbox, url, named).isEmpty())

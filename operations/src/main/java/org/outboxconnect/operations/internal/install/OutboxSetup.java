@@ -290,7 +290,8 @@ final class OutboxSetup {
                 .formatted(String.join(", ", outbox.publications()), outbox.table()),
             Sql.files(outbox.table(), PUBLICATION));
       }
-      if (isIncomplete || needsNewSlot(outbox) || isDroppedForGood(outbox)) {
+      // An interrupted drop-slot can leave a slot that exists, but that no connector reads.
+      if (isIncomplete || needsNewSlot(outbox) || outbox.hasProblem(database, "slot_dropped")) {
         withoutSlot.add(outbox);
       }
     }
@@ -301,17 +302,7 @@ final class OutboxSetup {
 
   private boolean needsNewSlot(Outbox outbox) throws SQLException {
     return outbox.lacksSlot(database)
-        || (!upgrade.converts(outbox) && hasProblem(outbox, "slot_undecodable"));
-  }
-
-  /** An interrupted {@code drop-slot} can leave a slot that exists, but that no connector reads. */
-  private boolean isDroppedForGood(Outbox outbox) throws SQLException {
-    return hasProblem(outbox, "slot_dropped");
-  }
-
-  private boolean hasProblem(Outbox outbox, String code) throws SQLException {
-    OutboxProblem problem = outbox.problem(database);
-    return problem != null && problem.code().equals(code);
+        || (!upgrade.converts(outbox) && outbox.hasProblem(database, "slot_undecodable"));
   }
 
   /** Plans to create the publications and slots of an outbox that has none yet. */
@@ -333,25 +324,5 @@ final class OutboxSetup {
                 : "Create slot %s, which waits for open transactions and then retains WAL until a connector reads it")
             .formatted(String.join(", ", names.slots())),
         Sql.files(names.table(), SLOT));
-  }
-
-  /**
-   * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
-   * first start. Registering runs DDL that regenerates the write functions. A PostgreSQL event
-   * trigger might refuse that DDL from the connector, for example if the trigger allows DDL only to
-   * a migration role. So {@code install} runs the DDL in advance, and the connector does not have
-   * to redefine any write function when it starts.
-   *
-   * <p>Plan this step after the slot is created, because a registered CDC relay without a slot
-   * looks as if its slot was lost.
-   */
-  void planCdcSource() {
-    String table = target.planned().table();
-    plan.sql(
-        "Prepare the write functions of %s for OutboxCdcSource, because an event trigger may refuse that to the connector"
-            .formatted(table),
-        List.of(
-            "SELECT outbox_set_relay('cdc'::text, outbox => %s::regclass);"
-                .formatted(Sql.literal(table))));
   }
 }

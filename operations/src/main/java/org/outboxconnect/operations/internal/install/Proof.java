@@ -10,16 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclBindingFilter;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.header.Header;
 import org.outboxconnect.contract.internal.TopicNaming;
@@ -33,6 +28,7 @@ import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Control;
+import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.relay.internal.kafka.Replicas;
 
@@ -161,10 +157,7 @@ final class Proof {
       return;
     }
     String table = target.planned().table();
-    String append =
-        database.text(
-            "SELECT format('%I.%I', name[1], name[2] || '_append') FROM parse_ident(?) AS name",
-            table);
+    String append = target.planned().function(database, "_append");
     String id = requireNonNull(database.text("SELECT outbox_uuidv7()"));
     String quarantined =
         "SELECT quarantined_events FROM outbox_registry WHERE outbox_table = ?::regclass";
@@ -212,20 +205,10 @@ final class Proof {
    * brokers have no ACLs.
    */
   private boolean prepareTopic(String topic) throws Exception {
-    if (!context.hasKafka()) {
+    if (!context.hasKafka() || context.kafka().hasAuthorizer()) {
       return false;
     }
     Admin admin = context.kafka().admin();
-    try {
-      admin.describeAcls(AclBindingFilter.ANY).values().get();
-      return false;
-    } catch (ExecutionException failure) {
-      if (failure.getCause() instanceof AuthorizationException) {
-        return false;
-      } else if (!(failure.getCause() instanceof SecurityDisabledException)) {
-        throw failure;
-      }
-    }
     if (!admin.listTopics().names().get().contains(topic)) {
       NewTopic wanted = new NewTopic(topic, Optional.of(1), Optional.empty());
       admin.createTopics(List.of(Replicas.applyTo(admin, wanted))).all().get();
@@ -255,10 +238,7 @@ final class Proof {
 
   private static boolean hasArrived(Consumer<byte[], byte[]> consumer, String topic, String id) {
     if (consumer.assignment().isEmpty()) {
-      consumer.assign(
-          consumer.partitionsFor(topic).stream()
-              .map(each -> new TopicPartition(topic, each.partition()))
-              .toList());
+      consumer.assign(Kafka.partitions(consumer, topic));
       return false;
     }
     for (ConsumerRecord<byte[], byte[]> event : consumer.poll(Duration.ofMillis(200))) {
@@ -273,8 +253,8 @@ final class Proof {
   private Callable<Boolean> slotsPassNow() throws SQLException {
     String lsn = database.text("SELECT pg_current_wal_insert_lsn()");
     String time = database.text("SELECT clock_timestamp()::text");
-    String[] slots = target.planned().slots().toArray(String[]::new);
-    return () -> database.number(SLOTS_PASSED, slots, lsn, time) == slots.length;
+    List<String> slots = target.planned().slots();
+    return () -> database.number(SLOTS_PASSED, slots, lsn, time) == slots.size();
   }
 
   private void await(String problem, Callable<Boolean> condition) throws Exception {

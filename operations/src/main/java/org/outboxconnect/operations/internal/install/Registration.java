@@ -67,7 +67,7 @@ public final class Registration {
     }
     if (!Registry.isConverted(database)) {
       // V36 must alter every outbox, and refuses one that belongs to another role.
-      for (String table : database.query(UNOWNED, row -> row.getString(1))) {
+      for (String table : database.texts(UNOWNED)) {
         plan.sql(
             "Give %s the owner of the installation".formatted(table),
             Sql.files(table, OutboxSetup.ROLES));
@@ -154,10 +154,9 @@ public final class Registration {
       return;
     }
     String slot = options.names(selected).slot();
-    String[] slots = selected.perShard(slot).toArray(String[]::new);
+    List<String> slots = selected.perShard(slot);
     if (database.holds(
-        "SELECT true FROM pg_replication_slots WHERE slot_name = ANY (?::name[])",
-        (Object) slots)) {
+        "SELECT true FROM pg_replication_slots WHERE slot_name = ANY (?::name[])", slots)) {
       throw copy(database, selected, original);
     } else if (plan.context().hasConnect() && !options.hasTopicPattern()) {
       throw CommandException.usage(

@@ -63,10 +63,11 @@ final class RelaySetup {
       plan.warn(
           "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
     }
-    boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : isNewRelay;
-    boolean preparesStart = isFirstRelay && mayRefuseDdl(context.database(), deployment != null);
     if (deployment == null
-        ? (adoption.isRequested() || preparesStart) && isFirstRelay && wouldCarryBytes(target)
+        ? !hasLogin
+            && !target.inUse()
+            && (adoption.isRequested() || mayRefuseDdl(context.database()))
+            && wouldCarryBytes(target)
         : isNewRelay && deployment.carriesBytes()) {
       setup.planBinary();
     }
@@ -80,9 +81,7 @@ final class RelaySetup {
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
-    if (preparesStart && target.relay() == Relay.CDC && !target.inUse()) {
-      setup.planCdcSource();
-    }
+
     if (deployment != null) {
       deployment.plan(plan, login);
       setup.upgrade.planResume(deployment.connectors, adoption.move().orElse(null));
@@ -118,30 +117,20 @@ final class RelaySetup {
   }
 
   /**
-   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
-   * relay runs that DDL when it registers at its first start. If the result is true, {@code
-   * install} generates the write functions for the relay in advance, so that the relay does not
-   * have to run the DDL.
+   * Whether a PostgreSQL event trigger could refuse the DDL with which a new relay lets the write
+   * functions accept binary payloads. If so, {@code install} runs that DDL in advance.
    *
-   * <p>If {@code install} creates the connector itself, it knows which write functions the relay
-   * needs. This method then counts every enabled event trigger for that DDL.
-   *
-   * <p>Otherwise the user may deploy a different kind of relay than {@code install} expects, and
-   * the functions that were generated in advance would be the wrong ones. To take that risk only
-   * where necessary, this method then counts only a trigger that can raise an error. It ignores a
-   * trigger that merely audits DDL.
-   *
-   * @param knowsRelay whether {@code install} creates the connector itself
+   * <p>Without {@code --connect}, the user may deploy another relay than {@code install} expects.
+   * To take that risk only where necessary, this method ignores a trigger that merely audits DDL.
    */
-  private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
-      throws SQLException {
+  private static boolean mayRefuseDdl(PostgresDatabase database) throws SQLException {
     return database.holds(
         """
         SELECT true FROM pg_event_trigger JOIN pg_proc ON pg_proc.oid = evtfoid
-        WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command') AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')
-          AND (? OR prosrc ~* '[[:<:]]raise(?![[:space:]]+(debug|log|info|notice|warning))')
-        """,
-        knowsRelay);
+        WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command')
+          AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')
+          AND prosrc ~* '[[:<:]]raise(?![[:space:]]+(debug|log|info|notice|warning))'
+        """);
   }
 
   List<Rendered> render(Target target, Map<String, String> defaults) {

@@ -24,7 +24,7 @@ import org.postgresql.util.ServerErrorMessage;
  * Drops the database objects of one installation of the outbox or the inbox. It does not use
  * CASCADE, so it fails if one of the user's own objects depends on them.
  */
-final class Removal {
+record Removal(PostgresDatabase database, Migrations migrations) {
 
   private static final int FIRST_LOCK_TIMEOUT_MS = 100;
   private static final int LAST_LOCK_TIMEOUT_MS = 6400;
@@ -144,21 +144,13 @@ final class Removal {
       WHERE nspname = ? AND pg_get_userbyid(nspowner) = ? AND has_database_privilege(current_database(), 'CREATE')
       """;
 
-  private final PostgresDatabase database;
-  private final Migrations migrations;
-
-  Removal(PostgresDatabase database, Migrations migrations) {
-    this.database = database;
-    this.migrations = migrations;
-  }
-
   /** Returns the tables and views that the removal drops, with their schemas. */
   List<String> relations() throws SQLException {
     String dropped =
         migrations.part() == SchemaScripts.INBOX
             ? "SELECT relation::oid FROM " + inventory()
             : OUTBOX_RELATIONS.formatted(inventory());
-    return database.query(WITH_PARTITIONS.formatted(dropped), row -> row.getString(1));
+    return database.texts(WITH_PARTITIONS.formatted(dropped));
   }
 
   /** Returns a note for the plan that says what remains of the installation. */
@@ -239,22 +231,20 @@ final class Removal {
    * before the removal.
    */
   List<String> roles() throws SQLException {
-    return database.query(
+    return database.texts(
         """
         SELECT DISTINCT member.rolname FROM pg_roles AS member, pg_roles AS own
         WHERE own.rolname = ANY (%s) AND pg_has_role(member.oid, own.oid, 'MEMBER')
           AND NOT member.rolsuper AND member.rolname <> current_user
         """
-            .formatted(arrayOf(Roles.find(database).orElse(Roles.SHARED))),
-        row -> row.getString(1));
+            .formatted(arrayOf(Roles.find(database).orElse(Roles.SHARED))));
   }
 
   /** Describes those of the given roles that still exist. */
   List<String> remaining(List<String> roles) throws SQLException {
-    return database.query(
+    return database.texts(
         "SELECT rolname || CASE WHEN rolreplication THEN ' (with REPLICATION)' ELSE '' END FROM pg_roles WHERE rolname = ANY (?::name[]) ORDER BY rolname",
-        row -> row.getString(1),
-        (Object) roles.toArray(String[]::new));
+        roles);
   }
 
   /**
@@ -384,11 +374,8 @@ final class Removal {
   }
 
   private void dropRoles(String condition) throws SQLException {
-    String roles =
-        database.query(UNUSED_ROLES.formatted(condition), row -> row.getString(1)).stream()
-            .findFirst()
-            .orElse("");
-    if (!roles.isEmpty()) {
+    String roles = database.text(UNUSED_ROLES.formatted(condition));
+    if (roles != null) {
       database.executeScript("DROP ROLE " + roles);
     }
   }

@@ -1,12 +1,12 @@
 package org.outboxconnect.operations.internal.install;
 
-import org.outboxconnect.contract.internal.Hinted;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -34,10 +34,14 @@ record StoreInstallation(Context context, ChangeOptions change) {
   ExitCode install(@Nullable String table, boolean withInbox, boolean printsScript)
       throws Exception {
     Plan plan = new Plan(context);
-if (table != null && !printsScript) {
- rejectConnect(plan, "install creates a connector only for PostgreSQL", "POST what `outboxctl config render` prints");
-}
-StoreAdmin store = context.store(); List<Installable> parts = new ArrayList<>();
+    if (table != null && !printsScript) {
+      rejectConnect(
+          plan,
+          "install creates a connector only for PostgreSQL",
+          "POST what `outboxctl config render` prints");
+    }
+    StoreAdmin store = context.store();
+    List<Installable> parts = new ArrayList<>();
     Stream.ofNullable(table).map(store::outbox).forEach(parts::add);
     if (table == null || withInbox || store.inbox().isInstalled()) {
       parts.add(store.inbox());
@@ -66,7 +70,7 @@ StoreAdmin store = context.store(); List<Installable> parts = new ArrayList<>();
       }
     }
     changes.forEach(each -> plan.step(each.description(), each.action()::run));
-    
+
     if (change.apply(plan)) {
       context
           .output()
@@ -78,10 +82,14 @@ StoreAdmin store = context.store(); List<Installable> parts = new ArrayList<>();
     return ExitCode.OK;
   }
 
-  ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception { Plan plan = new Plan(context);
-if (!inboxOnly) {
- rejectConnect(plan, "uninstall deletes a connector only for PostgreSQL", "first delete it through Connect's REST API");
-}
+  ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception {
+    Plan plan = new Plan(context);
+    if (!inboxOnly) {
+      rejectConnect(
+          plan,
+          "uninstall deletes a connector only for PostgreSQL",
+          "first delete it through Connect's REST API");
+    }
     StoreAdmin store = context.store();
     // Always include the default table name "outbox", even if the store does not list such an
     // outbox. This finds the objects that an interrupted installation has left.
@@ -119,19 +127,22 @@ if (!inboxOnly) {
                   ? "Undelivered events are lost."
                   : "Stop the writers first: an event that is written during the removal is lost.");
     }
-    
+
     if (change.apply(plan)) {
       context.output().message("The %s is removed.".formatted(inboxOnly ? "inbox" : "outbox"));
     }
     return ExitCode.OK;
   }
 
-/** Refuses {@code --connect}. Its variable causes only a warning, because it serves all commands. */
-private void rejectConnect(Plan plan, String problem, String remedy) {
- if (context.hasConnectOption()) {
-  throw CommandException.usage(problem + ". Nothing was changed", "omit --connect, and " + remedy);
- } else if (context.hasConnect()) {
-  plan.warn(new Hinted(problem, remedy).message());
- }
-}
+  /**
+   * Refuses {@code --connect}. Its variable causes only a warning, because it serves all commands.
+   */
+  private void rejectConnect(Plan plan, String problem, String remedy) {
+    if (context.hasConnectOption()) {
+      throw CommandException.usage(
+          problem + ". Nothing was changed", "omit --connect, and " + remedy);
+    } else if (context.hasConnect()) {
+      plan.warn(new Hinted(problem, remedy).message());
+    }
+  }
 }

@@ -21,7 +21,7 @@ import org.outboxconnect.operations.internal.server.Sql;
  * in the slot, so the count omits the row, and reads the slot instead. The exception is a
  * <em>fallback row</em>, which a writer has left in the table because no slot could deliver it.
  */
-final class Undelivered {
+record Undelivered(PostgresDatabase database, List<Outbox> outboxes, List<Outbox> withSlots) {
 
   /** Omits the rows that Kafka has acknowledged, and the held events, which are counted apart. */
   private static final String ROWS =
@@ -54,16 +54,6 @@ final class Undelivered {
       SELECT count(*) FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid])
       WHERE prefix IS NULL OR prefix = 'outbox.' || array_to_string(parse_ident(?), '.')
       """;
-
-  private final PostgresDatabase database;
-  private final List<Outbox> outboxes;
-  private final List<Outbox> withSlots;
-
-  Undelivered(PostgresDatabase database, List<Outbox> outboxes, List<Outbox> withSlots) {
-    this.database = database;
-    this.outboxes = outboxes;
-    this.withSlots = withSlots;
-  }
 
   /** Counts the undelivered events in the tables, and in slots that no connector is reading. */
   long count() throws SQLException {
@@ -108,9 +98,7 @@ final class Undelivered {
   /** Whether a connector is reading one of the slots, and has not yet confirmed the given LSN. */
   boolean isReading(String lsn) throws SQLException {
     for (Outbox outbox : withSlots) {
-      if (!outbox
-          .slots(database, "active AND confirmed_flush_lsn < " + Sql.literal(lsn))
-          .isEmpty()) {
+      if (!outbox.slotsBehind(database, lsn).isEmpty()) {
         return true;
       }
     }

@@ -167,14 +167,16 @@ public final class UninstallCommand extends Subcommand {
       planEndOfMessages(plan, owning);
     }
     List<String> tables = outboxes.stream().map(Outbox::table).toList();
-    List<String> locked = new ArrayList<>(database.query(ADOPTED, row -> row.getString(1)));
+    List<String> locked = new ArrayList<>(database.texts(ADOPTED));
     locked.addAll(tables);
     // The last check and all irreversible changes share one lock, so no event can come between.
     Plan.Action remove =
         () -> {
           Undelivered.requireNone(discard ? 0 : undelivered.count(), CATCH_UP);
           removal.dropAll();
-          dropSlots(database, owning);
+          for (Outbox outbox : owning) {
+            outbox.dropSlots(database);
+          }
           running.clear();
           for (String name : connectors) {
             control.deleteOffsets(name);
@@ -208,15 +210,6 @@ public final class UninstallCommand extends Subcommand {
             : "Delete connector %s and its offsets. ".formatted(String.join(", ", connectors)))
         + "End all adoptions, and drop %s with the functions, publications and roles that nothing else uses. These tables and views are dropped: %s"
             .formatted(String.join(", ", tables), String.join(", ", removal.relations()));
-  }
-
-  private static void dropSlots(PostgresDatabase database, List<Outbox> outboxes)
-      throws SQLException {
-    for (Outbox outbox : outboxes) {
-      for (String slot : outbox.slots(database, "true")) {
-        database.execute("SELECT pg_drop_replication_slot(?)", slot);
-      }
-    }
   }
 
   private static void reportRoles(Context context, List<String> roles) {

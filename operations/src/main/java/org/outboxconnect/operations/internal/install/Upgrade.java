@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.install;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
@@ -135,11 +134,7 @@ final class Upgrade {
   }
 
   private List<Connector> readers(Outbox outbox, ConnectorOptions options) throws SQLException {
-    return Readers.of(
-            context,
-            outbox,
-            context.hasConnect() ? context.connect().connectors() : List.of(),
-            options.hasWorkerAddress(database))
+    return Readers.of(context, outbox, context.connectors(), options.hasWorkerAddress(database))
         .filter(each -> each.model().readsSlot() && each.model().isOurs())
         .confirmed();
   }
@@ -176,7 +171,7 @@ final class Upgrade {
     if (migrations.installed() < CONVERTED - 1) {
       String all = SchemaMigrator.script(migrations.part(), migrations.installed(), followUp);
       plan.sql(
-          describeMigrations(migrations.installed() + 1, CONVERTED - 1),
+          migrations.describe(migrations.installed() + 1, CONVERTED - 1),
           List.of(all.substring(0, all.length() - rest.length())),
           this::migrateUntilRefused);
     }
@@ -194,7 +189,7 @@ final class Upgrade {
         conversion(),
         this::convert);
     plan.sql(
-        describeMigrations(CONVERTED, migrations.part().scripts().size()),
+        migrations.describe(CONVERTED, migrations.part().scripts().size()),
         List.of(rest),
         () -> migrations.migrate(context, followUp));
     plan.warn(
@@ -203,13 +198,6 @@ final class Upgrade {
       plan.warn(
           "No connector is stopped or resumed. Resume yours afterwards; if it has Debezium's own class, run install with --connect, which moves it to OutboxCdcSource.");
     }
-  }
-
-  private String describeMigrations(int first, int last) {
-    return "Apply the outbox %s in schema %s"
-        .formatted(
-            first == last ? "migration V" + first : "migrations V%d to V%d".formatted(first, last),
-            migrations.schema());
   }
 
   /** Returns false if V37 has refused, because the outbox needs the conversion. */
@@ -291,9 +279,9 @@ final class Upgrade {
       }
       if (connector.model().isDebezium()
           && deployed.stream().noneMatch(each -> each.name().equals(name))) {
-        Rendered result = new Rendered(name, new LinkedHashMap<>(connector.config()));
+        Rendered result = Rendered.copyOf(connector);
         Deployment.moveToCdcSource(result, worker, false);
-        worker.requirePlugin(requireNonNull(result.config().get("connector.class")));
+
         plan.step(
             "Move connector %s to OutboxCdcSource, with its offsets and other settings"
                 .formatted(name),

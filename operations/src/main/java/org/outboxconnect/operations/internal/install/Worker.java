@@ -48,8 +48,8 @@ record Worker(Context context, Relay relay) {
    */
   void precheck(Rendered connector, boolean setsPassword) {
     Map<String, List<String>> errors = errors(connector);
-    Set<String> overrides = Presets.of(relay, List.of()).keySet();
-    errors.keySet().removeIf(key -> key.startsWith(OVERRIDE) && overrides.contains(key));
+
+    errors.keySet().removeIf(this::isOverrideOfPreset);
     boolean isFinal =
         errors.keySet().stream().anyMatch(key -> !key.matches(DEPENDS_ON_DATABASE))
             || (!setsPassword && errors.containsKey(ConnectorOptions.PASSWORD))
@@ -92,17 +92,13 @@ record Worker(Context context, Relay relay) {
       adapt.accept(connector.config());
       errors = errors(connector);
     }
-    Set<String> overrides = Presets.of(relay, List.of()).keySet();
-    if (errors.keySet().stream()
-        .anyMatch(key -> key.startsWith(OVERRIDE) && overrides.contains(key))) {
+
+    if (errors.keySet().stream().anyMatch(this::isOverrideOfPreset)) {
       context
           .output()
           .warning(
               "The worker allows no producer overrides, so the connector has none, as in the preset no-overrides.");
-      connector
-          .config()
-          .keySet()
-          .removeIf(key -> key.startsWith(OVERRIDE) && overrides.contains(key));
+      connector.config().keySet().removeIf(this::isOverrideOfPreset);
       adapt.accept(connector.config());
       errors = errors(connector);
     }
@@ -114,6 +110,10 @@ record Worker(Context context, Relay relay) {
               + (relay == Relay.CDC ? "; the slot retains WAL until then" : ""));
     }
     return connector;
+  }
+
+  private boolean isOverrideOfPreset(String key) {
+    return key.startsWith(OVERRIDE) && Presets.of(relay, List.of()).containsKey(key);
   }
 
   /** Avoids the form {@code password=…}, whose rest the output would hide as a secret. */

@@ -66,8 +66,7 @@ final class Diagnosis {
     this.database = context.database();
     this.outbox = outbox;
     this.readers = Readers.of(context, outbox).filter(one -> one.model().readsSlot());
-    this.wrongOperations =
-        database.query(WRONG_OPERATIONS, row -> row.getString(1), outbox.table());
+    this.wrongOperations = database.texts(WRONG_OPERATIONS, outbox.table());
     this.wrongOffsets =
         readers.confirmed().stream()
             .filter(connector -> connector.traces().contains("Cannot resume exactly once"))
@@ -77,7 +76,7 @@ final class Diagnosis {
     checkPublication();
     if (database.holds(
         "SELECT true FROM outbox_slots WHERE slot_name = ANY (?::text[]) AND is_dropped",
-        (Object) outbox.slots().toArray(String[]::new))) {
+        outbox.slots())) {
       faults.add("its slot was dropped for good");
     }
   }

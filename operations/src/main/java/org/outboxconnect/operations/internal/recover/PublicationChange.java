@@ -102,7 +102,7 @@ final class PublicationChange {
           "Several slots need a new publication", "choose one of their outboxes with --outbox");
     }
     Outbox wanted = replaced(old).requireUsablePublication();
-    String taken = database.text(FOREIGN, (Object) wanted.publications().toArray(String[]::new));
+    String taken = database.text(FOREIGN, wanted.publications());
     if (taken != null
         || database.holds(
             "SELECT true FROM outbox_registry WHERE publication_name = ? AND slot_name <> ? AND publication_name IN (SELECT pubname FROM pg_publication)",

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
-import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
-import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -29,7 +27,7 @@ import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 import picocli.CommandLine.Command;
@@ -46,8 +44,9 @@ import picocli.CommandLine.Option;
 public final class RecoverCommand extends Subcommand {
 
   /** The faults that the connector repairs by itself, while it delivers from the table. */
-  private static final Set<String> HEALED =
-      Set.of("slot_missing", "slot_invalidated", "slot_undecodable", "slot_incomplete");
+  private static final String[] HEALED = {
+    "slot_missing", "slot_invalidated", "slot_undecodable", "slot_incomplete"
+  };
 
   /**
    * Makes the server check regularly that this client is still connected. Without that check, the
@@ -99,7 +98,7 @@ public final class RecoverCommand extends Subcommand {
     new PostgresAdmin(database).requireSupported();
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
-      requireConverted(database);
+      Registry.requireConverted(database);
       Registration.requireOwners(database);
       Registration.planRestore(registration);
     } else {
@@ -147,14 +146,6 @@ public final class RecoverCommand extends Subcommand {
     return isHealthy && !hasNewOutbox && !hasUncheckedConnector ? ExitCode.OK : ExitCode.FINDINGS;
   }
 
-  private static void requireConverted(PostgresDatabase database) throws SQLException {
-    if (!Registry.isConverted(database)) {
-      throw CommandException.refused(
-          "The outbox is older than V%d".formatted(Registry.CONVERTED_VERSION),
-          "run `outboxctl install`, whose upgrade also replaces a broken slot or publication");
-    }
-  }
-
   private static void refuseDroppedSchema(Context context) throws SQLException {
     Optional<String> remedy = LeftoverSlot.remedy(context);
     if (remedy.isPresent()) {
@@ -165,10 +156,10 @@ public final class RecoverCommand extends Subcommand {
 
   private List<Diagnosis> diagnose(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    List<String> tables = outboxOption.all(database).stream().map(Outbox::table).toList();
+
     List<Diagnosis> diagnoses = new ArrayList<>();
-    for (Outbox outbox : Registry.all(database)) {
-      if (!tables.contains(outbox.table()) || outbox.relay().equals("polling")) {
+    for (Outbox outbox : outboxOption.all(database)) {
+      if (outbox.isPolled()) {
         continue;
       }
       String original = outbox.original(database);
@@ -219,13 +210,10 @@ public final class RecoverCommand extends Subcommand {
   /** Waits while a connector replaces a broken slot, which it does by itself. */
   private static void awaitSlot(Control control, Diagnosis diagnosis) throws Exception {
     control.await(
-        () -> {
-          OutboxProblem problem = diagnosis.outbox.problem(control.context().database());
-          return problem == null
-              || !HEALED.contains(problem.code())
-              || diagnosis.readers.confirmed().stream()
-                  .allMatch(each -> control.status(each.name()).state().equals("FAILED"));
-        });
+        () ->
+            !diagnosis.outbox.hasProblem(control.context().database(), HEALED)
+                || diagnosis.readers.confirmed().stream()
+                    .allMatch(each -> control.status(each.name()).state().equals("FAILED")));
   }
 
   /** Prints the state of each outbox after the recovery, and returns whether nothing is left. */
@@ -238,7 +226,8 @@ public final class RecoverCommand extends Subcommand {
       RelayStatus status = context.store().outbox(table).status();
       results.add(new Result(table, status.problem(), status.possibleGap(), status.problemCode()));
       List<String> left = new ArrayList<>(applied ? diagnosis.standbys() : diagnosis.standbys);
-      left.addAll(problems(status));
+      left.addAll(
+          Snapshot.describe(status, Set.of(Condition.NEEDS_REPAIR, Condition.POSSIBLE_GAP)));
       left.forEach(context.output()::error);
       if (left.isEmpty()) {
         context.output().message(table + (applied ? " now" : "") + " has a working slot.");
@@ -247,19 +236,6 @@ public final class RecoverCommand extends Subcommand {
     }
     context.output().field("outboxes", results);
     return isHealthy;
-  }
-
-  /** Describes an outbox's problem and its possible gap, as the monitor does. */
-  private static List<String> problems(RelayStatus status) {
-    return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
-        .filter(
-            found ->
-                found.kind() == Condition.NEEDS_REPAIR || found.kind() == Condition.POSSIBLE_GAP)
-        .map(
-            found ->
-                "%s: %s. [Hint: %s]"
-                    .formatted(status.table(), found.cause(), String.join(". ", found.actions())))
-        .toList();
   }
 
   /**

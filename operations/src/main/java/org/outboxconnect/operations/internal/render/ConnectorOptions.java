@@ -364,7 +364,8 @@ public final class ConnectorOptions {
       if (kind == Relay.CDC) {
         int shard = connectors.size();
         config.put("topic.prefix", shardName.replaceAll("[^\\w.-]", "_"));
-        setCdc(config, names.slots().get(shard), names.publications().get(shard));
+        config.put("slot.name", names.slots().get(shard));
+        config.put("publication.name", names.publications().get(shard));
       } else {
         config.put("table", names.table());
         config.remove("topic.pattern");
@@ -375,11 +376,6 @@ public final class ConnectorOptions {
       connectors.add(new Rendered(shardName, config));
     }
     return connectors;
-  }
-
-  private void setCdc(Map<String, String> config, String shardSlot, String shardPublication) {
-    config.put("slot.name", shardSlot);
-    config.put("publication.name", shardPublication);
   }
 
   /**

@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.render;
 
 import static java.util.Objects.requireNonNullElse;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -79,16 +78,12 @@ final class Formats {
     String type = config.remove("connector.class");
     String tasks = requireNonNullElse(config.remove("tasks.max"), "1");
     StringBuilder text =
-        new StringBuilder(STRIMZI.formatted(quote(name), quote(cluster), type, tasks));
+        new StringBuilder(STRIMZI.formatted(Json.text(name), Json.text(cluster), type, tasks));
     config.forEach(
         (key, value) ->
             text.append(
                 "    %s: %s\n"
-                    .formatted(key.matches("[\\w.-]+") ? key : quote(key), quote(value))));
+                    .formatted(key.matches("[\\w.-]+") ? key : Json.text(key), Json.text(value))));
     return text.toString();
-  }
-
-  private static String quote(String text) {
-    return TextNode.valueOf(text).toString();
   }
 }

@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.render;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -8,6 +9,7 @@ import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
+import org.outboxconnect.operations.internal.server.Connector;
 
 /**
  * A connector's name and settings, in the form that Kafka Connect's REST API accepts for creating a
@@ -18,6 +20,11 @@ import org.outboxconnect.operations.internal.cli.Json;
 public record Rendered(String name, Map<String, String> config) {
 
   private static final Set<String> NAMES = Set.of("database.dbname", "table", "topic.prefix");
+
+  /** Returns the name of a deployed connector, with a changeable copy of its settings. */
+  public static Rendered copyOf(Connector connector) {
+    return new Rendered(connector.name(), new LinkedHashMap<>(connector.config()));
+  }
 
   /** Returns a model that interprets the connector's settings. */
   public ConnectorModel model() {
@@ -36,7 +43,7 @@ public record Rendered(String name, Map<String, String> config) {
           "[%s] is not a valid connector name".formatted(name),
           "give --connector up to 200 printable characters other than / \\ %, without whitespace at either end");
     }
-    for (Finding finding : ConnectorCheck.check(Json.MAPPER.valueToTree(config).toString())) {
+    for (Finding finding : ConnectorCheck.check(Json.text(config))) {
       if (finding.severity() == Severity.REFUSED && NAMES.contains(finding.key())) {
         throw CommandException.usage(finding.message(), finding.hint());
       }

@@ -19,6 +19,7 @@ import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresReplays;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.Replays;
@@ -99,7 +100,7 @@ public final class ReplayCommand extends Subcommand {
   protected ExitCode run(Context context) throws Exception {
     checkOptions();
     OutboxAdmin outbox = outboxOption.one(context.store());
-    return replay(context, outbox, Routing.of(List.of(), topicPattern), events -> {});
+    return replay(context, outbox, Routing.of(List.of(), topicPattern));
   }
 
   /**
@@ -119,20 +120,20 @@ public final class ReplayCommand extends Subcommand {
         resume || cancel
             ? Routing.of(List.of(), null)
             : Routing.of(context, registered, topicPattern);
-    return replay(context, outbox, routing, events -> requireCarried(context, registered, events));
+    return replay(context, outbox, routing);
   }
 
   /**
-   * A check that refuses the command if the relay cannot send some of the selected events. The
-   * parameter {@code events} is the selection. It is null when an interrupted replay is resumed,
-   * and the check then applies to the events of that replay.
+   * Refuses the command if a relay on PostgreSQL cannot send some of the events.
+   *
+   * @param events the selection; null for the events of the interrupted replay
    */
-  private interface Precondition {
-    void require(OutboxAdmin.@Nullable Selection events) throws SQLException;
-  }
-
-  private static void requireCarried(
-      Context context, Outbox outbox, OutboxAdmin.@Nullable Selection events) throws SQLException {
+  private void requireCarried(Context context, OutboxAdmin.@Nullable Selection events)
+      throws SQLException {
+    if (!(context.store() instanceof PostgresAdmin)) {
+      return;
+    }
+    Outbox outbox = outboxOption.one(context.database());
     boolean carriesBytes =
         outbox.acceptsBinary(context.database())
             && (!context.hasConnect()
@@ -151,9 +152,7 @@ public final class ReplayCommand extends Subcommand {
     }
   }
 
-  private ExitCode replay(
-      Context context, OutboxAdmin outbox, Routing routing, Precondition precondition)
-      throws Exception {
+  private ExitCode replay(Context context, OutboxAdmin outbox, Routing routing) throws Exception {
     Replays replays = outbox.replays();
     Output output = context.output();
     Plan plan = new Plan(context);
@@ -173,7 +172,7 @@ public final class ReplayCommand extends Subcommand {
             "Another replay of %s has not finished".formatted(outbox.name()),
             "run `outboxctl replay --resume`, or `outboxctl replay --cancel`");
       }
-      planUnfinished(plan, replays, running, precondition);
+      planUnfinished(plan, replays, running);
     } else if (resume || cancel) {
       plan.note("%s has no unfinished replay.".formatted(outbox.name()));
     } else if (!again && earlier != null && earlier.state().equals("completed")) {
@@ -184,7 +183,7 @@ public final class ReplayCommand extends Subcommand {
     } else {
       OutboxAdmin.Selection events = selection.resolve(context.terminal().clock(), output::message);
       Replays.Prepared prepared = replays.prepare(events, selection.label(), consumer, again);
-      precondition.require(events);
+      requireCarried(context, events);
       if (prepared.sent() > 0 && prepared.events().isEmpty()) {
         plan.note(
             "The same command has replayed all matching events. Add --again to replay them once more.");
@@ -206,15 +205,14 @@ public final class ReplayCommand extends Subcommand {
     return ExitCode.OK;
   }
 
-  private void planUnfinished(Plan plan, Replays replays, Run run, Precondition precondition)
-      throws SQLException {
+  private void planUnfinished(Plan plan, Replays replays, Run run) throws SQLException {
     long left = run.events() - run.sent();
     if (cancel) {
       plan.step(
           "Cancel replay %s, leaving up to %d events unsent".formatted(run.id(), left),
           () -> plan.context().output().field("replay", replays.cancel(run)));
     } else {
-      precondition.require(null);
+      requireCarried(plan.context(), null);
       Pace pace = new Pace(rate != null ? rate : replays.rate(run).orElse(DEFAULT_RATE));
       plan.step(
           "Resume replay %s: publish its last %d events, %s".formatted(run.id(), left, pace),

@@ -121,8 +121,8 @@ final class Selection {
     if (all && !label().isEmpty()) {
       throw CommandException.usage("--all contradicts the other selections", "remove one of them");
     }
-    Instant from = since == null ? null : read("--since", since, clock, readings);
-    Instant to = until == null ? null : read("--until", until, clock, readings);
+    Instant from = since == null ? null : Times.time("--since", since, clock, readings);
+    Instant to = until == null ? null : Times.time("--until", until, clock, readings);
     Instant end = requireNonNullElse(to, Instant.now());
     if (from != null && !from.isBefore(end)) {
       throw CommandException.usage(
@@ -135,11 +135,5 @@ final class Selection {
         eventType,
         from,
         to);
-  }
-
-  private static Instant read(String option, String text, Clock clock, Consumer<String> readings) {
-    Times.Time time = Times.time(option, text, clock);
-    readings.accept(time.reading());
-    return time.instant();
   }
 }

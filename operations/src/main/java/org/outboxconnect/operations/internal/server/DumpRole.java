@@ -31,7 +31,7 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
    */
   private static final String ALL =
       """
-      WITH ours (id) AS (SELECT unnest(?::oid[])),
+      WITH ours (id) AS (SELECT unnest(?::text[]::oid[])),
       dumped AS (
         SELECT class.oid, relnamespace, nspname, format('%I.%I', nspname, relname) AS name,
           class.oid IN (TABLE ours) OR relkind = 'S' AND class.oid IN (
@@ -59,10 +59,7 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
    * pg_read_all_data}, which need no grant.
    */
   public static List<DumpRole> all(PostgresDatabase database, Tables tables) throws SQLException {
-    String ours =
-        tables.ours().stream()
-            .map(table -> Long.toString(table.oid()))
-            .collect(Collectors.joining(",", "{", "}"));
+    List<String> ours = tables.ours().stream().map(table -> Long.toString(table.oid())).toList();
     return database.query(ALL, DumpRole::read, ours);
   }
 

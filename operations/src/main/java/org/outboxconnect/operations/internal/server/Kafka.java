@@ -1,13 +1,12 @@
 package org.outboxconnect.operations.internal.server;
 
-import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -16,6 +15,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
@@ -48,19 +51,13 @@ public final class Kafka implements AutoCloseable {
     settings.put("request.timeout.ms", "15000");
     settings.put("default.api.timeout.ms", "15000");
     if (commandConfig != null) {
-      Properties file = new Properties();
-      try {
-        file.load(new StringReader(TextFile.read(commandConfig)));
-      } catch (IOException | IllegalArgumentException invalid) {
-        throw CommandException.usage(
-            "[%s] is not a properties file".formatted(commandConfig), "double each backslash");
-      }
+      Map<String, String> file = TextFile.properties(commandConfig, TextFile.read(commandConfig));
       if (file.containsKey("request.timeout.ms")) {
         // Remove the API timeout that was set above. Kafka requires it to be at least as long as
         // the request timeout, and the file may set a longer request timeout.
         settings.remove("default.api.timeout.ms");
       }
-      file.stringPropertyNames().forEach(key -> settings.put(key, file.getProperty(key)));
+      settings.putAll(file);
     }
     if (bootstrapServers != null) {
       settings.put("bootstrap.servers", bootstrapServers);
@@ -110,6 +107,34 @@ public final class Kafka implements AutoCloseable {
     all.putAll(overrides);
     return create(
         () -> new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+  }
+
+  /** Returns a topic's partitions; none if it does not exist. */
+  public static List<TopicPartition> partitions(Consumer<?, ?> consumer, String topic) {
+    return consumer.partitionsFor(topic).stream()
+        .map(each -> new TopicPartition(topic, each.partition()))
+        .toList();
+  }
+
+  /** Returns one effective setting of a topic. */
+  public String setting(String topic, String key) throws ExecutionException, InterruptedException {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    var configs = admin().describeConfigs(List.of(resource)).all().get();
+    return Objects.requireNonNull(configs.get(resource)).get(key).value();
+  }
+
+  /** Whether the brokers enforce ACLs. A denied request proves that too. */
+  public boolean hasAuthorizer() throws ExecutionException, InterruptedException {
+    try {
+      admin().describeAcls(AclBindingFilter.ANY).values().get();
+    } catch (ExecutionException failure) {
+      if (failure.getCause() instanceof SecurityDisabledException) {
+        return false;
+      } else if (!(failure.getCause() instanceof AuthorizationException)) {
+        throw failure;
+      }
+    }
+    return true;
   }
 
   /**

@@ -75,10 +75,8 @@ final class Notices {
         Stream.of(message.getMessage(), message.getDetail(), message.getHint())
             .filter(Objects::nonNull)
             .collect(Collectors.joining(" "));
-    if (!"00000".equals(message.getSQLState()) && "exec_stmt_raise".equals(message.getRoutine())) {
-      warnings.accept(text);
-    } else if ("exec_stmt_raise".equals(message.getRoutine())) {
-      notices.accept(text);
+    if ("exec_stmt_raise".equals(message.getRoutine())) {
+      ("00000".equals(message.getSQLState()) ? notices : warnings).accept(text);
     }
   }
 }

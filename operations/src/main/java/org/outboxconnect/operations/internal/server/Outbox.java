@@ -16,8 +16,6 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * Registry} has read, or an outbox that a command is about to create.
  *
  * @param table the table's name with its schema, quoted for SQL
- * @param plainName the table's name in the form {@code schema.table} without quotes, which is the
- *     form that Debezium's table filters match
  * @param relay the kind of relay that has registered, normally {@code cdc} or {@code polling}. The
  *     value is {@code switching} if relays of both kinds have registered, and {@code unknown} if
  *     none has
@@ -28,7 +26,6 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  */
 public record Outbox(
     String table,
-    String plainName,
     String relay,
     String slot,
     String publication,
@@ -66,13 +63,12 @@ public record Outbox(
    * {@code outbox}.
    */
   public static Outbox unregistered(String table) {
-    return new Outbox(table, table, "unknown", "outbox", "outbox", 1, 0, false);
+    return new Outbox(table, "unknown", "outbox", "outbox", 1, 0, false);
   }
 
   static Outbox read(ResultSet row) throws SQLException {
     return new Outbox(
         row.getString("quoted"),
-        row.getString("plain"),
         row.getString("relay"),
         row.getString("slot"),
         row.getString("publication"),
@@ -98,8 +94,7 @@ public record Outbox(
           "[%s] is not a valid publication name".formatted(newPublication + suffix),
           "use 1 to 63 bytes");
     }
-    return new Outbox(
-        table, plainName, relay, newSlot, newPublication, newShards, publishedShards, hadSlot);
+    return new Outbox(table, relay, newSlot, newPublication, newShards, publishedShards, hadSlot);
   }
 
   /**
@@ -192,11 +187,10 @@ public record Outbox(
    * on {@code pg_replication_slots}.
    */
   public List<String> slots(PostgresDatabase database, String condition) throws SQLException {
-    return database.query(
+    return database.texts(
         "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND slot_name = ANY (?::name[]) AND "
             + condition,
-        row -> row.getString(1),
-        (Object) slots().toArray(String[]::new));
+        slots());
   }
 
   /**
@@ -209,7 +203,7 @@ public record Outbox(
         ? null
         : database.text(
             "SELECT database FROM pg_replication_slots WHERE slot_name = ANY (?::name[]) AND database <> current_database()",
-            (Object) slots().toArray(String[]::new));
+            slots());
   }
 
   /** Returns the outbox's problem from {@code outbox_status}, or null if it has none. */
@@ -220,6 +214,24 @@ public record Outbox(
             row -> Optional.ofNullable(OutboxProblem.read(row)),
             table);
     return rows.stream().flatMap(Optional::stream).findFirst().orElse(null);
+  }
+
+  /** Whether {@link #problem} has one of these codes. */
+  public boolean hasProblem(PostgresDatabase database, String... codes) throws SQLException {
+    OutboxProblem problem = problem(database);
+    return problem != null && List.of(codes).contains(problem.code());
+  }
+
+  /** Returns the slots that are being read, and have not yet confirmed the given LSN. */
+  public List<String> slotsBehind(PostgresDatabase database, String lsn) throws SQLException {
+    return slots(database, "active AND confirmed_flush_lsn < " + Sql.literal(lsn));
+  }
+
+  /** Drops the outbox's slots, which must be idle. */
+  public void dropSlots(PostgresDatabase database) throws SQLException {
+    for (String name : slots(database, "true")) {
+      database.execute("SELECT pg_drop_replication_slot(?)", name);
+    }
   }
 
   /** Whether a slot of the outbox is missing or invalidated. */
@@ -233,13 +245,13 @@ public record Outbox(
    * without shards counts too, so that the script refuses it with an explanation.
    */
   public boolean hasIncompletePublication(PostgresDatabase database) throws SQLException {
-    String[] names = publications().toArray(String[]::new);
+    List<String> names = publications();
     return database.number(COMPLETE_PUBLICATIONS, names, table, shards) < shards;
   }
 
   /** Whether the outbox's write functions accept binary payloads and tombstones. */
   public boolean acceptsBinary(PostgresDatabase database) throws SQLException {
-    return database.holds(ACCEPTS_BINARY, slots().toArray(String[]::new), table);
+    return database.holds(ACCEPTS_BINARY, slots(), table);
   }
 
   /**
@@ -251,19 +263,11 @@ public record Outbox(
         .formatted(Sql.literal(slot), Sql.literal(publication), shards, Sql.literal(table));
   }
 
-  /**
-   * Returns the SQL statement with which an operator clears the <i>possible gap</i> of an outbox,
-   * which is the stored warning that some of its events may have been lost. The statement names the
-   * function's schema, so that it works with any search path.
-   */
-  public static String clearGap(PostgresDatabase database, String table) throws SQLException {
-    return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));
-  }
-
-  /** Returns the warning about an outbox's possible gap, with the statement that clears it. */
-  public static String gapWarning(PostgresDatabase database, String table, String reason)
-      throws SQLException {
-    return "%s may have lost events: %s. Compare your service's data with the topics, then run `%s`."
-        .formatted(table, reason, clearGap(database, table));
+  /** Returns the name of one of the outbox's write functions, such as that with {@code _write}. */
+  public String function(PostgresDatabase database, String suffix) throws SQLException {
+    return String.valueOf(
+        database.text(
+            "SELECT format('%I.%I', name[1], name[2] || ?) FROM parse_ident(?) AS name",
+            suffix, table));
   }
 }

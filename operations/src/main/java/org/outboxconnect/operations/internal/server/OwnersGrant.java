@@ -115,6 +115,6 @@ public final class OwnersGrant {
       throws SQLException {
     List<String> groups = new ArrayList<>();
     roles.forEach(each -> groups.addAll(List.of(each.name("writer"), each.name("inserter"))));
-    return database.holds(HAS_OTHER_MEMBERS, (Object) groups.toArray(String[]::new));
+    return database.holds(HAS_OTHER_MEMBERS, groups);
   }
 }

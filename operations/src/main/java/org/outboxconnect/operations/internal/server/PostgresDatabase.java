@@ -3,9 +3,11 @@ package org.outboxconnect.operations.internal.server;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -110,6 +112,30 @@ public final class PostgresDatabase extends PostgresClient {
     if (isUnpooled()) {
       text("SELECT set_config('lock_timeout', ?, false)", limit.toMillis() + "ms");
     }
+  }
+
+  /** Runs a query. A list of strings among the arguments is passed as an array. */
+  @Override
+  public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... arguments)
+      throws SQLException {
+    @Nullable Object[] bound = arguments.clone();
+    for (int i = 0; i < bound.length; i++) {
+      bound[i] = bound[i] instanceof List<?> list ? list.toArray(new String[0]) : bound[i];
+    }
+    return super.query(sql, mapper, bound);
+  }
+
+  /** Runs a query, and returns the first column of its rows. */
+  public List<String> texts(String sql, @Nullable Object... arguments) throws SQLException {
+    return query(sql, row -> row.getString(1), arguments);
+  }
+
+  /** Whether the current role may read a table, and use its schema. False if there is none. */
+  public boolean mayRead(String schema, String table) throws SQLException {
+    return holds(
+        "SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') FROM pg_class WHERE relnamespace = quote_ident(?)::regnamespace AND relname = ?",
+        schema,
+        table);
   }
 
   /** Returns the database's address and credentials. */

@@ -29,11 +29,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
   /** Finds the connectors that might relay an outbox. Without {@code --connect}, it finds none. */
   public static Readers of(Context context, Outbox outbox) {
-    return of(
-        context,
-        outbox,
-        context.hasConnect() ? context.connect().connectors() : List.of(),
-        connector -> false);
+    return of(context, outbox, context.connectors(), connector -> false);
   }
 
   /**

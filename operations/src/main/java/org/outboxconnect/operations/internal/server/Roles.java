@@ -133,15 +133,15 @@ public record Roles(String suffix) {
   }
 
   /** Returns the names of all roles. */
-  public String[] names() {
-    return PURPOSES.stream().map(this::name).toArray(String[]::new);
+  public List<String> names() {
+    return PURPOSES.stream().map(this::name).toList();
   }
 
   private boolean areFree(PostgresDatabase database, String orElse) throws SQLException {
     return !database.holds(
         "SELECT true FROM pg_roles WHERE rolname = ANY (?::name[]) AND (%s OR NOT %s OR %s)"
             .formatted(IS_USED, MAY_GRANT, orElse),
-        (Object) names());
+        names());
   }
 
   /**

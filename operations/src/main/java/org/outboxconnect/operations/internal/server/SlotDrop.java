@@ -58,9 +58,7 @@ public final class SlotDrop {
   }
 
   private void addUsers(SlotUsers slot, String home) throws SQLException {
-    for (String table :
-        database.query(
-            OUTBOXES.formatted(home), row -> row.getString(1), slot.slot(), outbox.table())) {
+    for (String table : database.texts(OUTBOXES.formatted(home), slot.slot(), outbox.table())) {
       if (database.holds(
           "SELECT true FROM %s.outbox_adoptions WHERE outbox_table = ?::regclass AND state <> 'done'"
               .formatted(home),
@@ -80,7 +78,7 @@ public final class SlotDrop {
     return outbox.slots(database, "true").isEmpty()
         && database.number(
                 "SELECT count(*) FROM outbox_slots WHERE slot_name = ANY (?::text[]) AND is_dropped",
-                (Object) outbox.slots().toArray(String[]::new))
+                outbox.slots())
             == outbox.shards();
   }
 
@@ -115,21 +113,17 @@ public final class SlotDrop {
     }
     requireNoEventOnlyInSlot(
         "run `outboxctl recover`, so that the connector reads the slot again; then stop those roles from writing, and repeat this command");
-    for (String slot : outbox.slots(database, "true")) {
-      database.execute("SELECT pg_drop_replication_slot(?)", slot);
-    }
+    outbox.dropSlots(database);
     giveUp();
   }
 
   /** Waits until the connectors have confirmed what was written so far. */
   private void awaitDelivery() throws Exception {
-    String behind =
-        "active AND confirmed_flush_lsn < "
-            + Sql.literal(requireNonNull(database.text("SELECT outbox_wal_end()")));
-    if (!control.await(() -> outbox.slots(database, behind).isEmpty())) {
+    String lsn = requireNonNull(database.text("SELECT outbox_wal_end()"));
+    if (!control.await(() -> outbox.slotsBehind(database, lsn).isEmpty())) {
       throw CommandException.refused(
           "The connector did not catch up within %s, and roles that delete their own rows may have events only in slot %s. Nothing was changed"
-              .formatted(Times.format(control.timeout()), outbox.slots(database, behind)),
+              .formatted(Times.format(control.timeout()), outbox.slotsBehind(database, lsn)),
           "find the cause with `outboxctl status`");
     }
   }

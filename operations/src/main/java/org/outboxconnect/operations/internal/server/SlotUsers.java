@@ -48,7 +48,7 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
 
   /** Returns the schemas of the installations that use the slot. */
   public List<String> homes() throws SQLException {
-    return database.query(HOMES, row -> row.getString(1), publication);
+    return database.texts(HOMES, publication);
   }
 
   /**

@@ -14,6 +14,7 @@ import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
+import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -26,6 +27,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
@@ -177,5 +179,16 @@ public final class Snapshot {
         found.cause(),
         "The monitor raises " + found.kind().alertName(),
         "%s (%s)".formatted(String.join(". ", found.actions()), found.kind().runbook()));
+  }
+
+  /** Describes those of the given conditions that an outbox's status shows, as the monitor does. */
+  public static List<String> describe(RelayStatus status, Set<Condition> conditions) {
+    return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
+        .filter(found -> conditions.contains(found.kind()))
+        .map(
+            found ->
+                "%s: %s. [Hint: %s]"
+                    .formatted(status.table(), found.cause(), String.join(". ", found.actions())))
+        .toList();
   }
 }

@@ -21,8 +21,10 @@ import org.outboxconnect.storeadmin.Finding;
  * <p>It also watches the standbys' copies of a <i>failover slot</i>, which is a logical slot that
  * standbys copy so that it survives a failover. A standby may lack the copy, or may have a
  * <i>stale</i> slot that does not advance, such as the one that a former primary has kept.
+ *
+ * @param snapshot the poll from which the watch starts
  */
-public final class StandbySlots {
+public record StandbySlots(Snapshot snapshot, List<String> slots) {
 
   private static final String LIST = "synchronized_standby_slots";
   private static final String LIST_OF_EXTENSION = "pg_failover_slots.standby_slot_names";
@@ -50,15 +52,6 @@ public final class StandbySlots {
       StandbyCopy copy) {}
 
   private record Watched(Entry first, Entry last) {}
-
-  private final Snapshot snapshot;
-  private final List<String> slots;
-
-  /** Prepares to watch the standbys of an outbox's slots, starting from the snapshot's poll. */
-  public StandbySlots(Snapshot snapshot, List<String> slots) {
-    this.snapshot = snapshot;
-    this.slots = slots;
-  }
 
   /**
    * Returns a finding for each standby that holds back the outbox's slot. One that only receives

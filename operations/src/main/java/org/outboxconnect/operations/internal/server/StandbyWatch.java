@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.server;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -79,16 +78,14 @@ public final class StandbyWatch implements AutoCloseable {
 
   private Wait read() throws SQLException {
     try (Connection connection = database.dataSource().getConnection()) {
-      List<Wait> rows =
-          Queries.query(
-              connection,
-              WAIT,
-              row ->
-                  new Wait(
-                      row.getString(1),
-                      Objects.toString(row.getString(2), ""),
-                      Objects.toString(row.getString(3), "")));
-      return rows.get(0);
+      return Queries.one(
+          connection,
+          WAIT,
+          row ->
+              new Wait(
+                  row.getString(1),
+                  Objects.toString(row.getString(2), ""),
+                  Objects.toString(row.getString(3), "")));
     }
   }
 

@@ -73,8 +73,8 @@ public record Tables(List<Table> all) {
         database.query(
             ALL,
             row -> new Table(row.getLong(1), row.getString(2), row.getString(3), row.getBoolean(4)),
-            schemas.toArray(String[]::new),
-            names.toArray(String[]::new)));
+            schemas,
+            names));
   }
 
   /** Returns the tables that any of our installations has created. */

@@ -15,7 +15,6 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.SlotDrop;
-import org.outboxconnect.schema.internal.OutboxProblem;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -74,10 +73,7 @@ public final class DropSlotCommand extends Subcommand {
 
   /** Also recognizes a slot that remains after a switch to polling, without its publication. */
   private static boolean hasSlot(PostgresDatabase database, Outbox outbox) throws SQLException {
-    if (!outbox.isPolled() || outbox.usesSlot()) {
-      return outbox.usesSlot();
-    }
-    OutboxProblem problem = outbox.problem(database);
-    return problem != null && problem.code().equals("polled_with_slot");
+    return outbox.usesSlot()
+        || (outbox.isPolled() && outbox.hasProblem(database, "polled_with_slot"));
   }
 }

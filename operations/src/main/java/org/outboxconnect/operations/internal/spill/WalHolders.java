@@ -41,6 +41,6 @@ final class WalHolders {
    */
   static List<String> of(PostgresDatabase database, String slot, List<String> dropped)
       throws SQLException {
-    return database.query(HOLDERS, row -> row.getString(1), slot, dropped.toArray(String[]::new));
+    return database.texts(HOLDERS, slot, dropped);
   }
 }

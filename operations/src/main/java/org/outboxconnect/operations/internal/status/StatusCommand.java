@@ -41,12 +41,6 @@ public final class StatusCommand extends Subcommand {
 
   private static final Duration MAX_LOCK_WAIT = Duration.ofSeconds(5);
 
-  private static final String MAY_READ =
-      """
-      SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
-      FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_registry' AND nspname = ?
-      """;
-
   @Mixin private OutboxOption selected = new OutboxOption();
   @Mixin private RuleList rules = new RuleList();
 
@@ -105,7 +99,7 @@ public final class StatusCommand extends Subcommand {
     List<OutboxAdmin> outboxes = new ArrayList<>();
     if (homes.size() > 1 && !selected.isGiven()) {
       for (String home : homes) {
-        if (database.holds(MAY_READ, home)) {
+        if (database.mayRead(home, "outbox_registry")) {
           database.prefer(home);
           List<OutboxAdmin> own = selected.all(context.store());
           checkReplays(own, " --schema " + TerminalText.shellWord(home));

@@ -95,7 +95,7 @@ final class Corrections {
     long millis =
         time.equals("now")
             ? clock.millis()
-            : Times.time("--set timestamp", time, clock).instant().toEpochMilli();
+            : Times.time("--set timestamp", time, clock, reading -> {}).toEpochMilli();
     if (millis < 0) {
       throw CommandException.usage("--set timestamp is before 1970", "give a later time, or now");
     }

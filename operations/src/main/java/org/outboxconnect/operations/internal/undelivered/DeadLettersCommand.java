@@ -128,7 +128,9 @@ public final class DeadLettersCommand {
       DeadLetters table = select(context, selection.isAll() ? null : selection.ids());
       if (!selection.isAll()) {
         selection.reportMissing(
-            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(), STATE, context.output());
+            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(),
+            STATE,
+            context.output());
       }
       return table;
     }
@@ -138,9 +140,7 @@ public final class DeadLettersCommand {
      * records that the consumer has dead-lettered in the meantime.
      */
     List<Count> remaining(Context context, DeadLetters retried) {
-      return selection.isAll()
-          ? select(context, null).counts()
-          : retried.remaining();
+      return selection.isAll() ? select(context, null).counts() : retried.remaining();
     }
 
     static String describe(List<Count> counts) {
@@ -172,7 +172,8 @@ public final class DeadLettersCommand {
       if (!counts.isEmpty()) {
         plan.step("Request a retry of " + describe(counts), table::requestRetry);
       }
-      if (!change.apply(plan)) { return selection.exitCode();
+      if (!change.apply(plan)) {
+        return selection.exitCode();
       }
       if (!awaitConsumers(context.output(), table, counts, patience)) {
         throw CommandException.refused(
@@ -187,7 +188,8 @@ public final class DeadLettersCommand {
                 + " remain: they failed again, are new, wait for an earlier record, or are not in the dead-letter topic",
             "see `outboxctl dead-letters list`, and the consumer's log");
       }
-      context.output().message("Applied " + describe(counts) + "."); return selection.exitCode();
+      context.output().message("Applied " + describe(counts) + ".");
+      return selection.exitCode();
     }
 
     private static boolean awaitConsumers(
@@ -226,7 +228,9 @@ public final class DeadLettersCommand {
         plan.warn("The consumer will never apply these records.");
       }
       if (change.apply(plan)) {
-        context.output().message("Discarded."); } return selection.exitCode();
+        context.output().message("Discarded.");
+      }
+      return selection.exitCode();
     }
   }
 }

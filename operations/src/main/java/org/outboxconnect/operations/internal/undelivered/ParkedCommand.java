@@ -139,24 +139,21 @@ public final class ParkedCommand {
     @Override
     protected ExitCode run(Context context) {
       List<String> id = List.of(one.id());
-      if (of(context, outboxes).stream().allMatch(each -> each.list(id, 1).isEmpty())) {
+      ParkedEvents events =
+          of(context, outboxes).stream()
+              .filter(each -> !each.list(id, 1).isEmpty())
+              .findFirst()
+              .orElse(null);
+      if (events == null) {
         return showWaiting(context);
       }
-      ParkedEvents events =
-          one.first(
-              of(context, outboxes).stream().filter(each -> !each.list(id, 1).isEmpty()).toList(),
-              "parked");
       context.output().details("parked", one.first(events.list(id, 1), "parked"));
       events.describe(one.id()).ifPresent(event -> context.output().details("event", event));
       events.stored(one.id()).ifPresent(item -> context.output().details("stored", item));
-      Content content =
+      return print(
+          context,
           (one.withPayload() ? events.content(one.id()) : Optional.<Content>empty())
-              .orElse(new Content(null, null));
-      one.print(
-          context.output(),
-          content.headers(),
-          Value.stored(HeaderSet.formatOf(content.headers()), content.payload()));
-      return ExitCode.OK;
+              .orElse(new Content(null, null)));
     }
 
     private record Waiting(String id, @Nullable String aggregateType, @Nullable String topic) {}
@@ -176,12 +173,16 @@ public final class ParkedCommand {
                         }));
       }
       Pending event = one.first(found, "parked");
-      Content content = event.content();
+
       context
           .output()
           .details(
               "waiting",
               new Waiting(event.id(), event.aggregateType(), CauseFilter.topicOf(event)));
+      return print(context, event.content());
+    }
+
+    private ExitCode print(Context context, Content content) {
       one.print(
           context.output(),
           content.headers(),

@@ -85,12 +85,9 @@ final class Quarantine {
     this.reported =
         database.number(
             "SELECT quarantined_events FROM outbox_status WHERE outbox_table = ?", outbox.table());
-    List<String> origin =
-        database.query("SELECT unnest(parse_ident(?))", row -> row.getString(1), outbox.table());
+    List<String> origin = database.texts("SELECT unnest(parse_ident(?))", outbox.table());
     Set<String> resolved =
-        Set.copyOf(
-            database.query(
-                "SELECT record FROM outbox_quarantine_resolved", row -> row.getString(1)));
+        Set.copyOf(database.texts("SELECT record FROM outbox_quarantine_resolved"));
     boolean exists =
         Topics.read(
             context.kafka(),

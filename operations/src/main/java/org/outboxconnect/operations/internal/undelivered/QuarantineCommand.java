@@ -127,16 +127,13 @@ public final class QuarantineCommand {
     @Mixin Selection selection = new Selection();
     @Mixin private ChangeOptions change = new ChangeOptions();
 
-    @FunctionalInterface
-    interface Action {
-      void apply(Entry entry) throws SQLException;
-    }
-
     boolean anyOrigin() {
       return false;
     }
 
-    ExitCode apply(Context context, Plan plan, boolean retry, Action action) throws Exception {
+    /** Retries the events with the given republisher, or discards them if it is null. */
+    ExitCode apply(Context context, Plan plan, @Nullable Republisher republisher) throws Exception {
+      boolean retry = republisher != null;
       Predicate<String> selected =
           selection.isAll() ? id -> true : Set.copyOf(selection.ids())::contains;
       Quarantine quarantine = read(context, selected.and(id -> retry));
@@ -158,7 +155,7 @@ public final class QuarantineCommand {
                 : "Discard %d quarantined event(s)";
         plan.step(
             step.formatted(entries.size()),
-            () -> resolve(context.database(), quarantine, entries, retry, action));
+            () -> resolve(context.database(), quarantine, entries, republisher));
         plan.warn(
             retry
                 ? "They arrive after the later events of their aggregates."
@@ -174,15 +171,16 @@ public final class QuarantineCommand {
             .message(
                 retry
                     ? "Written. An event that is still invalid is quarantined again."
-                    : "Discarded."); } return selection.exitCode();
+                    : "Discarded.");
+      }
+      return selection.exitCode();
     }
 
     private static void resolve(
         PostgresDatabase database,
         Quarantine quarantine,
         List<Entry> entries,
-        boolean retry,
-        Action action)
+        @Nullable Republisher republisher)
         throws SQLException {
       Connection connection = database.connection();
       // Begin a transaction. A failure needs no explicit rollback, because closing the connection
@@ -191,8 +189,9 @@ public final class QuarantineCommand {
       quarantine.lowerCount(entries);
       Set<String> done = new HashSet<>();
       for (Entry entry : entries) {
-        if (quarantine.resolve(entry, retry ? "retried" : "discarded") && done.add(entry.id())) {
-          action.apply(retry ? quarantine.whole(entry) : entry);
+        String outcome = republisher == null ? "discarded" : "retried";
+        if (quarantine.resolve(entry, outcome) && done.add(entry.id()) && republisher != null) {
+          republisher.write(quarantine.whole(entry));
         }
       }
       for (Entry entry : entries) {
@@ -226,8 +225,7 @@ public final class QuarantineCommand {
       Plan plan = new Plan(context);
       corrections.prepare(selection, plan);
       Outbox target = outbox.one(context.database());
-      return apply(
-          context, plan, true, new Republisher(context.database(), target, corrections)::write);
+      return apply(context, plan, new Republisher(context.database(), target, corrections));
     }
   }
 
@@ -237,7 +235,7 @@ public final class QuarantineCommand {
   static final class Discard extends Change {
     @Override
     protected ExitCode run(Context context) throws Exception {
-      return apply(context, new Plan(context), false, entry -> {});
+      return apply(context, new Plan(context), null);
     }
   }
 }

@@ -32,19 +32,6 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       """;
 
   /**
-   * Returns the name of the SQL function with which the event is written again. The name is the
-   * outbox table's name plus a suffix. The suffix is {@code _append} (the mode {@code RETAINED}) if
-   * the event replaces a retained row, and {@code _write} (the mode {@code TRANSIENT}) if it does
-   * not. A partitioned outbox always uses {@code _append}, because it does not support {@code
-   * TRANSIENT}.
-   */
-  private static final String FUNCTION =
-      """
-      SELECT format('%s.%I', relnamespace::regnamespace, relname || CASE WHEN ? OR relkind = 'p' THEN '_append' ELSE '_write' END)
-      FROM pg_catalog.pg_class WHERE oid = ?::regclass
-      """;
-
-  /**
    * Writes an event again, with the operator's corrections. The event's values normally come from
    * its record in the quarantine topic. But that record omits values that were too large. If the
    * event still has a retained row in the outbox, this method therefore takes the values from the
@@ -78,9 +65,15 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     if (envelope != null) {
       follow(envelope, event);
     }
+    // Write a retained event if it replaces a retained row. A partitioned outbox has no other kind.
+    boolean isRetained =
+        !row.isEmpty()
+            || database.holds(
+                "SELECT relkind = 'p' FROM pg_catalog.pg_class WHERE oid = ?::regclass",
+                outbox.table());
     database.execute(
         "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)"
-            .formatted(database.text(FUNCTION, !row.isEmpty(), outbox.table())),
+            .formatted(outbox.function(database, isRetained ? "_append" : "_write")),
         Stream.concat(COLUMNS.stream().map(event::get), Stream.of(entry.id())).toArray());
   }
 

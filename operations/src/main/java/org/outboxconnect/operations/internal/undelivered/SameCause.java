@@ -9,12 +9,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import java.util.zip.GZIPOutputStream;
-import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
@@ -142,15 +140,12 @@ final class SameCause {
               .formatted(maxBytes));
       return;
     }
-    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, limitingTopic);
-    var settings = plan.context().kafka().admin().describeConfigs(List.of(topic)).all().get();
     int limit =
-        Integer.parseInt(
-            Objects.requireNonNull(settings.get(topic)).get("max.message.bytes").value());
+        Integer.parseInt(plan.context().kafka().setting(limitingTopic, "max.message.bytes"));
     if (maxBytes < limit) {
       throw CommandException.refused(
           "Topic [%s] accepts %d bytes, so --max-bytes would select valid events, and nothing was changed"
-              .formatted(topic.name(), limit),
+              .formatted(limitingTopic, limit),
           "give that limit");
     }
   }

@@ -1,13 +1,12 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import org.outboxconnect.operations.internal.cli.ExitCode;
-import org.outboxconnect.operations.internal.cli.Output;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.cli.ExitCode;
+import org.outboxconnect.operations.internal.cli.Output;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,7 +19,7 @@ final class Selection {
   @Option(names = "--all", description = "Everything in the list.")
   private boolean all;
 
-private boolean hasMissing;
+  private boolean hasMissing;
 
   /**
    * Whether {@code --all} is given. Throws a usage error if the command line has both IDs and
@@ -49,17 +48,23 @@ private boolean hasMissing;
     return id.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
   }
 
-/**
- * Reports each ID on the command line that is missing from {@code found}, which has the IDs of the events that are in the expected {@code state}, such as "parked". The command still changes the other events, so that an interrupted run can be repeated.
- */
-void reportMissing(Collection<String> found, String state, Output output) {
-  List<String> missing = ids().stream().filter(id -> !found.contains(id)).toList();
-  hasMissing = !missing.isEmpty();
-  if (hasMissing) {
-    output.error("Skipped what is not %s: %s. [Hint: the list command shows the IDs; an earlier run may have retried or discarded these]".formatted(state, String.join(", ", missing)));
+  /**
+   * Reports each ID on the command line that is missing from {@code found}, which has the IDs of
+   * the events that are in the expected {@code state}, such as "parked". The command still changes
+   * the other events, so that an interrupted run can be repeated.
+   */
+  void reportMissing(Collection<String> found, String state, Output output) {
+    List<String> missing = ids().stream().filter(id -> !found.contains(id)).toList();
+    hasMissing = !missing.isEmpty();
+    if (hasMissing) {
+      output.error(
+          "Skipped what is not %s: %s. [Hint: the list command shows the IDs; an earlier run may have retried or discarded these]"
+              .formatted(state, String.join(", ", missing)));
+    }
   }
-}
 
-/** Returns a failure if {@link #reportMissing} has reported an ID. */
-ExitCode exitCode() { return hasMissing ? ExitCode.FINDINGS : ExitCode.OK; }
+  /** Returns a failure if {@link #reportMissing} has reported an ID. */
+  ExitCode exitCode() {
+    return hasMissing ? ExitCode.FINDINGS : ExitCode.OK;
+  }
 }

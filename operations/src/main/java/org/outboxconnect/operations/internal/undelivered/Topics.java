@@ -23,10 +23,7 @@ final class Topics {
    */
   static boolean read(Kafka kafka, String topic, Kafka.Visitor action) {
     try (var consumer = kafka.consumer(Map.of())) {
-      List<TopicPartition> partitions =
-          consumer.partitionsFor(topic).stream()
-              .map(info -> new TopicPartition(topic, info.partition()))
-              .toList();
+      List<TopicPartition> partitions = Kafka.partitions(consumer, topic);
       consumer.assign(partitions);
       Kafka.readTo(consumer, consumer.endOffsets(partitions), offsets -> {}, action);
       return !partitions.isEmpty();

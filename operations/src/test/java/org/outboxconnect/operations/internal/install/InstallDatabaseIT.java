@@ -92,7 +92,9 @@ class InstallDatabaseIT {
                       part == SchemaScripts.INBOX ? "--inbox-only" : "--relay=polling")
                   .exits(0)
                   .out())
-          .contains("migrations V%d to".formatted(version + 1));
+          .contains(
+              (version + 1 < scripts.size() ? "migrations V%d to" : "migration V%d in")
+                  .formatted(version + 1));
     }
   }
 

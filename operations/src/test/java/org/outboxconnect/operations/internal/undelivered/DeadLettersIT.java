@@ -185,14 +185,17 @@ class DeadLettersIT {
     assertThat(db.texts("SELECT consumer FROM inbox_parked")).containsExactly("shipping");
   }
 
-@Test
-void should_fail_for_an_unknown_id_and_still_discard_the_others() throws Exception {
- db.installSchema();
- db.run("INSERT INTO inbox_parked SELECT 'billing', 't', 0, 7, NULL, NULL, 'unreadable', NULL, 0");
+  @Test
+  void should_fail_for_an_unknown_id_and_still_discard_the_others() throws Exception {
+    db.installSchema();
+    db.run(
+        "INSERT INTO inbox_parked SELECT 'billing', 't', 0, 7, NULL, NULL, 'unreadable', NULL, 0");
 
- assertThat(db.ctl().run("dead-letters", "retry", "t:0:8", "--yes").exits(1).err()).contains("not a dead letter: t:0:8.");
- assertThat(db.ctl().run("dead-letters", "discard", "t:0:7", "t:0:8", "--yes").exits(1).err()).contains("not a dead letter: t:0:8.");
+    assertThat(db.ctl().run("dead-letters", "retry", "t:0:8", "--yes").exits(1).err())
+        .contains("not a dead letter: t:0:8.");
+    assertThat(db.ctl().run("dead-letters", "discard", "t:0:7", "t:0:8", "--yes").exits(1).err())
+        .contains("not a dead letter: t:0:8.");
 
- assertThat(db.texts("SELECT consumer FROM inbox_parked")).isEmpty();
-}
+    assertThat(db.texts("SELECT consumer FROM inbox_parked")).isEmpty();
+  }
 }

@@ -183,7 +183,8 @@ class ParkedIT {
         .contains("waits for " + parked);
     owner().run("parked", "retry", middle, "--set=payload=30", "-y").exits(0);
     housekeeper.run("parked", "discard", first, "-y").exits(0);
-    assertThat(housekeeper.run("parked", "discard", first, "-y").exits(1).err()).contains("not parked: " + first);
+    assertThat(housekeeper.run("parked", "discard", first, "-y").exits(1).err())
+        .contains("not parked: " + first);
     housekeeper.run("parked", "discard", "--topic=other", "-y").exits(0);
     housekeeper.run("parked", "discard", "--topic=orders", middle, "-y").exits(2);
 

@@ -70,7 +70,8 @@ class QuarantineIT {
 
     String[] retry = {"retry", misnamed, retained, "--set", "aggregate_type=" + db.name(), "--yes"};
     quarantine(retry).exits(0);
-    assertThat(quarantine(retry).exits(1).text()).contains("not quarantined: " + misnamed, "Nothing to do");
+    assertThat(quarantine(retry).exits(1).text())
+        .contains("not quarantined: " + misnamed, "Nothing to do");
     Path payload = Files.writeString(folder.resolve("payload.json"), "\uFEFF{\"n\": 0}\r\n");
     quarantine("retry", tooLarge, "--payload-file", payload.toString(), "--yes").exits(0);
 
