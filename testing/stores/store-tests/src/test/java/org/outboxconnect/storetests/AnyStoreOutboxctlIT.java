@@ -282,7 +282,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
     }
     startReplay(admin.outbox("outbox").replays(), "interrupted");
     long deleted = admin.outbox("outbox").cleanUp(Duration.ZERO);
-    Result resumed = run(0, "replay --resume --yes -o json");
+    Result resumed = run(queuesReplays() ? 0 : 1, "replay --resume --yes -o json");
     assertThat(resumed.json().at("/replay/sent").asInt()).isEqualTo(queuesReplays() ? 3 : 1);
     assertThat(resumed.text.contains("2 events were deleted"))
         .as("after %d deletions", deleted)
