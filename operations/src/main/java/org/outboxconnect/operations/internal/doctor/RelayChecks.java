@@ -3,12 +3,14 @@ package org.outboxconnect.operations.internal.doctor;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.config.ConnectorCheck;
@@ -58,7 +60,8 @@ record RelayChecks(Context context, Report report) {
     for (Relay relay : relays.values()) {
       report.attempt("Connector " + relay.connector().name(), () -> check(relay));
     }
-    together(all, relays.keySet());
+    conflictsByRelay(all, relays.keySet())
+        .forEach((finding, name) -> report.add("connector " + name, finding));
     return List.copyOf(relays.values());
   }
 
@@ -165,16 +168,24 @@ record RelayChecks(Context context, Report report) {
     }
   }
 
-  private void together(List<Connector> all, Set<String> relays) {
-    Map<String, String> configs =
-        all.stream()
-            .filter(one -> one.model().readsSlot())
-            .collect(Collectors.toMap(Connector::name, one -> Json.text(one.config())));
-    for (Finding finding : ConnectorCheck.checkTogether(configs, Optional.empty())) {
-      relays.stream()
-          .filter(name -> finding.message().contains("[" + name + "]"))
-          .findFirst()
-          .ifPresent(name -> report.add("connector " + name, finding));
+  /** Maps each conflict between connectors to the first relay without which it would differ. */
+  static Map<Finding, String> conflictsByRelay(List<Connector> all, Set<String> relays) {
+    List<Finding> conflicts = conflicts(all.stream());
+    Map<Finding, String> found = new LinkedHashMap<>();
+    for (String name : conflicts.isEmpty() ? Set.<String>of() : relays) {
+      List<Finding> ofOthers = conflicts(all.stream().filter(one -> !one.name().equals(name)));
+      conflicts.stream()
+          .filter(each -> !ofOthers.contains(each))
+          .forEach(each -> found.putIfAbsent(each, name));
     }
+    return found;
+  }
+
+  private static List<Finding> conflicts(Stream<Connector> connectors) {
+    return ConnectorCheck.checkTogether(
+        connectors
+            .filter(one -> one.model().readsSlot())
+            .collect(Collectors.toMap(Connector::name, one -> Json.text(one.config()))),
+        Optional.empty());
   }
 }

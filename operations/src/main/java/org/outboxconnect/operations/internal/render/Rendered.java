@@ -4,12 +4,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
-import org.outboxconnect.operations.internal.server.Connector;
 
 /**
  * A connector's name and settings, in the form that Kafka Connect's REST API accepts for creating a
