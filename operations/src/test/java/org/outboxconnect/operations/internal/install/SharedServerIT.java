@@ -258,9 +258,10 @@ class SharedServerIT {
         name + "_copy",
         shop.postgres().user(),
         "SELECT outbox_connect.outbox_write('%s', 'a', 'Placed', '2')".formatted(name));
-    assertThat(shop.records(name + "_copy." + shop.topic(), 1))
+    assertThat(shop.records(name + "_copy." + shop.topic(), 2))
+        .as("the row that was pending in the original, and the copy's own")
         .extracting(ConsumerRecord::value)
-        .containsExactly("2");
+        .containsExactly("1", "2");
     assertThat(operator.paste("outboxctl doctor " + options).exits(1).out())
         .contains("access-shared-roles", name + "_app");
     shop.ctl().run("install", "--yes", "--name", name, QUICK).exits(0);
