@@ -284,7 +284,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
     long deleted = admin.outbox("outbox").cleanUp(Duration.ZERO);
     Result resumed = run(queuesReplays() ? 0 : 1, "replay --resume --yes -o json");
     assertThat(resumed.json().at("/replay/sent").asInt()).isEqualTo(queuesReplays() ? 3 : 1);
-    assertThat(resumed.text.contains("2 events were deleted"))
+    assertThat(resumed.text.contains("but 2 were deleted"))
         .as("after %d deletions", deleted)
         .isEqualTo(!queuesReplays());
 
