@@ -28,7 +28,9 @@ final class Arrivals implements AutoCloseable {
 
   private static final Duration LONG = Duration.ofMinutes(1);
 
-  private final Expected expected = new Expected();
+  /** Few texts are kept, because each of them is searched for in every Kafka record. */
+  private final Pending<String> expected = new Pending<>(1, 20);
+
   private final CountDownLatch closed = new CountDownLatch(1);
   private final boolean isWanted;
   private final InstantSource clock;
@@ -72,7 +74,7 @@ final class Arrivals implements AutoCloseable {
    * expecting the canary messages that were written before this call.
    */
   void connected() {
-    expected.forget();
+    expected.drop(text -> true);
     problem = null;
   }
 
@@ -81,12 +83,12 @@ final class Arrivals implements AutoCloseable {
   }
 
   void see(byte[] record) {
-    expected.see(record, clock.instant());
+    expected.end(text -> Token.isIn(record, text), clock.instant());
   }
 
   /** The latency of the newest message that has arrived. */
   Optional<Duration> newest() {
-    return expected.newest();
+    return Optional.ofNullable(expected.latency());
   }
 
   /** The age of the oldest message that has not arrived; empty if Kafka is not being read. */

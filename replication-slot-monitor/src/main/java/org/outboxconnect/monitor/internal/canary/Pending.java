@@ -2,87 +2,76 @@ package org.outboxconnect.monitor.internal.canary;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.diagnosis.internal.sample.Lsn;
 
 /**
- * Tracks the canary's measurements that one slot has not confirmed yet. A measurement times how
- * long the slot takes to confirm a WAL position. To get that position, the canary either notes the
- * current end of the WAL, or writes a logical decoding message and uses the message's LSN.
+ * Tracks the canary's measurements that have not ended yet. A measurement times how long a slot
+ * takes to confirm a WAL position, or how long a logical decoding message takes to arrive in Kafka.
+ * Thread-safe.
  *
- * <p>In this class, a measurement is called a <i>message</i>, even if the canary has written
- * nothing. A message consists of the WAL position and the time at which the measurement started.
- * Not thread-safe.
+ * @param <T> what a measurement waits for: the position, or the message's unique text
  */
-final class Pending {
+final class Pending<T> {
+
+  private final int oldestKept;
+  private final int newestKept;
+  private final List<Measurement<T>> open = new ArrayList<>();
+  private @Nullable Duration latency;
+
+  private record Measurement<T>(T awaited, Instant started) {}
 
   /**
-   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the
-   * limit, a new message replaces the most recent one. The queue thus keeps the oldest messages and
-   * the newest message, which are enough to measure the slot's delay.
+   * Creates a tracker that keeps only so many of the oldest and of the newest measurements. That
+   * bounds memory use while none ends. The oldest ones show the delay, and the newest ones show its
+   * end.
    */
-  private static final int MOST = 100;
+  Pending(int oldestKept, int newestKept) {
+    this.oldestKept = oldestKept;
+    this.newestKept = newestKept;
+  }
 
-  private final Deque<Message> messages = new ArrayDeque<>();
-  private @Nullable Duration confirmedAfter;
-
-  private record Message(Lsn position, Instant written) {}
-
-  void add(Lsn position, Instant written) {
-    if (messages.size() == MOST) {
-      messages.removeLast();
+  synchronized void add(T awaited, Instant started) {
+    if (open.size() == oldestKept + newestKept) {
+      open.remove(oldestKept);
     }
-    messages.addLast(new Message(position, written));
+    open.add(new Measurement<>(awaited, started));
   }
 
   /**
-   * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them
-   * took to be confirmed. The duration is an upper bound, because it is measured to {@code seen},
-   * the time of the poll that noticed the confirmation.
+   * Ends the newest measurement whose goal is reached, and all earlier ones, and records how long
+   * it took. That is an upper bound, because it is measured to {@code seen}, when the monitor
+   * noticed it.
    */
-  void confirm(Lsn confirmed, Instant seen) {
-    Message newest = null;
-    while (!messages.isEmpty() && messages.getFirst().position().compareTo(confirmed) <= 0) {
-      newest = messages.removeFirst();
+  synchronized void end(Predicate<T> isReached, Instant seen) {
+    for (int index = open.size() - 1; index >= 0; index--) {
+      if (isReached.test(open.get(index).awaited())) {
+        latency = age(open.get(index).started(), seen);
+        open.subList(0, index + 1).clear();
+        return;
+      }
     }
-    if (newest != null) {
-      confirmedAfter = age(newest.written(), seen);
-    }
   }
 
-  /**
-   * Drops the messages whose position is beyond {@code head}, the current end of the WAL. Such
-   * messages must have been written to another server.
-   */
-  void dropBeyond(Lsn head) {
-    messages.removeIf(message -> message.position().compareTo(head) > 0);
+  /** Drops the measurements that can never end. */
+  synchronized void drop(Predicate<T> isInVain) {
+    open.removeIf(measurement -> isInVain.test(measurement.awaited()));
   }
 
-  void drop() {
-    messages.clear();
+  /** How long the newest measurement that has ended took; null if none has ended yet. */
+  synchronized @Nullable Duration latency() {
+    return latency;
   }
 
-  /**
-   * How long the slot took to confirm the newest confirmed message; null if no message has been
-   * confirmed yet.
-   */
-  @Nullable Duration confirmedAfter() {
-    return confirmedAfter;
+  /** The age of the oldest open measurement; zero if there is none. */
+  synchronized Duration waiting(Instant now) {
+    return open.isEmpty() ? Duration.ZERO : age(open.get(0).started(), now);
   }
 
-  /** When the oldest unconfirmed message was written; null if there is none. */
-  @Nullable Instant oldest() {
-    Message oldest = messages.peekFirst();
-    return oldest == null ? null : oldest.written();
-  }
-
-  /**
-   * Returns the time between two instants, or zero if {@code from} is null or the clock was set
-   * back.
-   */
-  static Duration age(@Nullable Instant from, Instant to) {
-    return from == null || to.isBefore(from) ? Duration.ZERO : Duration.between(from, to);
+  /** Returns the time between two instants, or zero if the clock was set back. */
+  private static Duration age(Instant from, Instant to) {
+    return to.isBefore(from) ? Duration.ZERO : Duration.between(from, to);
   }
 }

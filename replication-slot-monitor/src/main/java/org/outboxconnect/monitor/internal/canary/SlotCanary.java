@@ -1,13 +1,12 @@
 package org.outboxconnect.monitor.internal.canary;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -34,17 +33,10 @@ public final class SlotCanary implements AutoCloseable {
   private final MessageWriter writer;
   private final InstantSource clock;
   private final Arrivals arrivals;
-  private final Map<String, Pending> slots = new TreeMap<>();
-  private volatile Map<String, Seen> seen = Map.of();
-  private @Nullable Instant written;
+  private final Map<String, Pending<Lsn>> slots = new TreeMap<>();
+  private final Map<String, String> slotProblems = new ConcurrentHashMap<>();
+  private volatile @Nullable Instant written;
   private @Nullable String writeProblem;
-
-  /** The result of the last poll of a slot. */
-  private record Seen(
-      @Nullable Instant written,
-      @Nullable Duration confirmedAfter,
-      @Nullable Instant oldest,
-      @Nullable String problem) {}
 
   SlotCanary(
       String server,
@@ -57,8 +49,7 @@ public final class SlotCanary implements AutoCloseable {
     this.writer = writer;
     this.clock = clock;
     this.arrivals = arrivals;
-    config.slots().forEach(slot -> slots.put(slot, new Pending()));
-    publish(slot -> null);
+    config.slots().forEach(slot -> slots.put(slot, new Pending<>(99, 1)));
   }
 
   /**
@@ -89,18 +80,23 @@ public final class SlotCanary implements AutoCloseable {
     } else if (STANDBY.equals(writeProblem)) {
       writeProblem = null;
     }
-    publish(name -> problem(sample.slot(name)));
+    slots
+        .keySet()
+        .forEach(name -> slotProblems.compute(name, (same, old) -> problem(sample.slot(name))));
   }
 
-  private static void look(Pending pending, ServerSample sample, Optional<SlotSample> slot) {
+  private static void look(Pending<Lsn> pending, ServerSample sample, Optional<SlotSample> slot) {
     if (sample.isStandby()) {
-      pending.drop();
+      pending.drop(position -> true);
       return;
     }
-    pending.dropBeyond(sample.position().head());
+    // A position beyond the end of the WAL must have been written to another server.
+    pending.drop(position -> position.compareTo(sample.position().head()) > 0);
     slot.filter(present -> !present.isLost())
         .map(present -> present.holds().confirmed())
-        .ifPresent(confirmed -> pending.confirm(confirmed, sample.takenAt()));
+        .ifPresent(
+            confirmed ->
+                pending.end(position -> position.compareTo(confirmed) <= 0, sample.takenAt()));
   }
 
   private boolean isDue(Instant now) {
@@ -158,33 +154,22 @@ public final class SlotCanary implements AutoCloseable {
         : null;
   }
 
-  private void publish(Function<String, @Nullable String> problem) {
-    Map<String, Seen> now = new TreeMap<>();
-    slots.forEach(
-        (name, pending) ->
-            now.put(
-                name,
-                new Seen(
-                    written, pending.confirmedAfter(), pending.oldest(), problem.apply(name))));
-    seen = now;
-  }
-
   /** The canary status of each slot, sorted by name. Waiting times are measured up to now. */
   public List<CanaryStatus> statuses() {
     Instant now = clock.instant();
-    return seen.entrySet().stream()
+    return slots.entrySet().stream()
         .map(entry -> status(entry.getKey(), entry.getValue(), now))
         .toList();
   }
 
-  private CanaryStatus status(String slot, Seen look, Instant now) {
-    String problem = look.problem();
+  private CanaryStatus status(String slot, Pending<Lsn> pending, Instant now) {
+    String problem = slotProblems.get(slot);
     return new CanaryStatus(
         server,
         slot,
-        look.written(),
-        look.confirmedAfter(),
-        Pending.age(look.oldest(), now),
+        written,
+        pending.latency(),
+        pending.waiting(now),
         arrivals.newest().orElse(null),
         arrivals.waiting().orElse(null),
         problem == null ? arrivals.problem().orElse(null) : problem);

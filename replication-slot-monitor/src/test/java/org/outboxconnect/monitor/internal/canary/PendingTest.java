@@ -1,17 +1,16 @@
 package org.outboxconnect.monitor.internal.canary;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-class ExpectedTest {
+class PendingTest {
 
   private static final Instant BEGIN = Instant.parse("2026-11-30T00:00:00Z");
 
-  private final Expected expected = new Expected();
+  private final Pending<String> expected = new Pending<>(1, 20);
 
   @Test
   void should_count_from_the_oldest_that_has_not_arrived_however_many_follow() {
@@ -22,7 +21,7 @@ class ExpectedTest {
     expected.add(last, BEGIN.plusSeconds(500));
 
     assertThat(expected.waiting(BEGIN.plusSeconds(500))).isEqualTo(Duration.ofSeconds(500));
-    expected.see(last.getBytes(UTF_8), BEGIN.plusSeconds(501));
+    expected.end(last::equals, BEGIN.plusSeconds(501));
     assertThat(expected.waiting(BEGIN.plusSeconds(600))).isZero();
   }
 
@@ -31,16 +30,16 @@ class ExpectedTest {
     String first = Token.next();
     expected.add(first, BEGIN);
     expected.add(Token.next(), BEGIN.plusSeconds(60));
-    expected.see(first.getBytes(UTF_8), BEGIN.plusSeconds(61));
+    expected.end(first::equals, BEGIN.plusSeconds(61));
 
     assertThat(expected.waiting(BEGIN.plusSeconds(100))).isEqualTo(Duration.ofSeconds(40));
-    assertThat(expected.newest()).contains(Duration.ofSeconds(61));
+    assertThat(expected.latency()).isEqualTo(Duration.ofSeconds(61));
   }
 
   @Test
   void should_wait_for_nothing_that_may_have_come_unseen() {
     expected.add(Token.next(), BEGIN);
-    expected.forget();
+    expected.drop(text -> true);
 
     assertThat(expected.waiting(BEGIN.plusSeconds(100))).isZero();
   }
