@@ -15,7 +15,7 @@
       @template.figure("Role", value = !look.sample().isPostgres() ? null : look.sample().isStandby() ? "standby" : "primary")
       @template.figure("PostgreSQL", value = look.sample().isPostgres() ? look.sample().version() / 10_000 + "." + look.sample().version() % 10_000 : null)
       @template.figure("WAL directory", value = around.walDirectory().value().map(wal -> Human.bytes(wal.bytes())).orElse(null))
-      @template.figure("Last checkpoint", value = around.checkpoint().value().map(last -> Human.time(last.age()) + " ago").orElse(null))
+      @template.figure("Last checkpoint", value = around.checkpoint().value().map(age -> Human.time(age) + " ago").orElse(null))
       @template.figure("Oldest transaction", value = around.writers().value().map(open -> open.oldest() == null ? "none" : Human.time(open.oldest().age())).orElse(null))
       @template.figure("Oldest prepared transaction", value = around.prepared().value().map(OpenTransactions::oldest).map(oldest -> Human.time(oldest.age())).orElse(null))
       @template.figure("Archiver", value = around.archiver().value().filter(Archiver::isFailing).isPresent() ? "failing" : null)

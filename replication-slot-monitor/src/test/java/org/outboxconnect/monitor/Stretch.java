@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
@@ -59,7 +58,7 @@ final class Stretch {
     return new Surroundings(
         around.identity(),
         around.settings(),
-        map(around.checkpoint(), last -> new Checkpoint(age(last.age()))),
+        map(around.checkpoint(), last -> age(last)),
         map(around.writers(), this::transactions),
         map(around.prepared(), this::transactions),
         around.statistics(),

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -190,7 +189,7 @@ public final class Look {
     return new Surroundings(
         Reading.known(new ServerIdentity(systemIdentifier, timeline, startedAt)),
         Reading.known(new Settings(settings)),
-        Reading.known(new Checkpoint(checkpointAge)),
+        Reading.known(checkpointAge),
         writers(),
         Reading.known(new OpenTransactions(0, null)),
         Reading.known(Map.of(SLOT, new SlotStatistics(spilled, 0, transactions, statisticsReset))),

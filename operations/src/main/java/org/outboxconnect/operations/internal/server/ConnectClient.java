@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -173,7 +172,7 @@ public final class ConnectClient {
         : response.status() == 500 && message.contains("a rebalance is expected");
   }
 
-  private HttpResponse<byte[]> exchange(String method, String path, @Nullable Object body) {
+  private RestClient.Reply exchange(String method, String path, @Nullable Object body) {
     // Create the REST client only on first use, because its HttpClient starts a thread.
     if (rest == null) {
       String given = login;
@@ -183,7 +182,7 @@ public final class ConnectClient {
               List.of(URI.create(base)),
               given == null ? null : () -> given);
     }
-    Reading<HttpResponse<byte[]>> response =
+    Reading<RestClient.Reply> response =
         rest.exchange(
             method,
             path,
@@ -195,8 +194,8 @@ public final class ConnectClient {
     return response.value().orElseThrow();
   }
 
-  private Response read(HttpResponse<byte[]> response) {
-    int status = response.statusCode();
+  private Response read(RestClient.Reply response) {
+    int status = response.status();
     if (status == 401 || status == 403) {
       throw unreachable("the login was rejected");
     }

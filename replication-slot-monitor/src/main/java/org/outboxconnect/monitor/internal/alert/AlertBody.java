@@ -48,7 +48,7 @@ final class AlertBody {
       JsonGenerator json, AlertMessage message, Instant sentAt, String runbook) throws IOException {
     Finding finding = message.finding();
     json.writeStringField("status", message.isFiring() ? "firing" : "resolved");
-    json.writeStringField("reason", message.reason().label());
+    json.writeStringField("reason", Words.label(message.reason()));
     json.writeStringField("alert", finding.name());
     json.writeStringField("finding", finding.kind().label());
     json.writeStringField("severity", Words.label(finding.severity()));

@@ -5,6 +5,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.status.Finding;
+import org.outboxconnect.diagnosis.internal.status.Words;
 
 /**
  * Logs each alert of severity WARNING or higher, and its resolution, whether or not a webhook gets
@@ -28,7 +29,7 @@ final class AlertLog {
           "Alert {0} for {1} ({2}): {3}. See {4}",
           finding.kind().label(),
           message.subject(),
-          message.reason().label(),
+          Words.label(message.reason()),
           finding.cause(),
           finding.kind().runbook());
     } else {

@@ -1,7 +1,6 @@
 package org.outboxconnect.monitor.internal.alert;
 
 import java.time.Instant;
-import java.util.Locale;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 
 /**
@@ -26,11 +25,7 @@ record AlertMessage(Reason reason, Finding finding, Instant since, Instant at) {
     /** The alert is still firing after the repeat interval. */
     REPEATED,
     /** The alert is resolved. */
-    RESOLVED;
-
-    String label() {
-      return name().toLowerCase(Locale.ROOT);
-    }
+    RESOLVED
   }
 
   boolean isFiring() {

@@ -122,10 +122,7 @@ final class HeadroomAlerts {
 
   private static List<Action> actions(SlotStatus slot) {
     Stream<Action> spill =
-        slot.look().sample().outboxesOf(slot.assessment().slot()).stream()
-            .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-            .filter(status -> status.isCdc() && status.keepsRows())
-            .limit(1)
+        slot.look().sample().spillable(slot.assessment().slot()).stream()
             .map(slot.look().commands()::spill);
     return Stream.concat(
             Action.texts(

@@ -20,7 +20,7 @@ import org.outboxconnect.diagnosis.internal.thread.SmallThreads;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
 import org.outboxconnect.monitor.internal.json.StatusJson;
 import org.outboxconnect.monitor.internal.metrics.StatusMetrics;
-import org.outboxconnect.monitor.internal.page.StatusPage;
+import org.outboxconnect.monitor.internal.page.view.Overview;
 
 /**
  * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from
@@ -109,7 +109,8 @@ public final class MonitorServer implements AutoCloseable {
     return Map.of(
         "/",
         exchange ->
-            Response.of(Response.OK, Response.HTML, StatusPage.render(board.get())).send(exchange),
+            Response.of(Response.OK, Response.HTML, new Overview(board.get()).render())
+                .send(exchange),
         "/metrics",
         exchange -> metrics.handleRequest(new Scrape(exchange)),
         "/api/v1/slots",

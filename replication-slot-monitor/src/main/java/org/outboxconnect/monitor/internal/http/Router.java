@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.internal.page.StatusPage;
+import org.outboxconnect.monitor.internal.page.view.Html;
 import org.outboxconnect.monitor.internal.page.view.ManualPage;
 
 /**
@@ -46,7 +46,7 @@ final class Router implements HttpHandler {
     headers.set("X-Content-Type-Options", "nosniff");
     headers.set("Referrer-Policy", "no-referrer");
     headers.set("Cross-Origin-Resource-Policy", "same-origin");
-    headers.set("Content-Security-Policy", StatusPage.contentSecurityPolicy());
+    headers.set("Content-Security-Policy", Html.CONTENT_SECURITY_POLICY);
   }
 
   private void route(HttpExchange exchange) throws IOException {

@@ -3,7 +3,6 @@ package org.outboxconnect.monitor.internal.json;
 import java.io.IOException;
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.ServerIdentity;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
@@ -68,10 +67,10 @@ record ServerJson(Fields fields, ServerStatus server) {
   }
 
   private void surroundings(Surroundings around) throws IOException {
-    Checkpoint checkpoint = around.checkpoint().value().orElse(null);
+
     fields
         .object("identity", around.identity().value().orElse(null), this::identity)
-        .seconds("checkpoint_age_seconds", checkpoint == null ? null : checkpoint.age())
+        .seconds("checkpoint_age_seconds", around.checkpoint().value().orElse(null))
         .object("transactions", around.writers().value().orElse(null), this::transactions)
         .object("prepared_transactions", around.prepared().value().orElse(null), this::transactions)
         .object("archiver", around.archiver().value().orElse(null), this::archiver)

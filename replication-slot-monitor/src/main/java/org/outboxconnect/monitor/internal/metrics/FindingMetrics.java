@@ -5,8 +5,8 @@ import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.status.Finding;
-import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.Subject;
+import org.outboxconnect.monitor.internal.metrics.ScrapedServer.Part;
 
 /** Metrics about findings and dead letters. */
 final class FindingMetrics {
@@ -36,38 +36,22 @@ final class FindingMetrics {
                     case CRITICAL -> 3;
                   });
 
-  static final Group<Inbox> INBOXES =
-      new Group<Inbox>(
+  static final Group<Part<DeadLetters>> INBOXES =
+      new Group<Part<DeadLetters>>(
               List.of("server", "schema", "consumer"),
               inbox ->
-                  List.of(inbox.server().name(), inbox.rows().schema(), inbox.rows().consumer()),
+                  List.of(inbox.server().name(), inbox.value().schema(), inbox.value().consumer()),
               inbox -> inbox.server().stale())
           .gauge(
               "outbox_inbox_parked_records",
               null,
               "Dead letters of a consumer and the records that wait behind them; absent if there are none. At most 100000 rows of an inbox are counted",
-              inbox -> inbox.rows().count())
+              inbox -> inbox.value().count())
           .gauge(
               "outbox_inbox_oldest_parked_age_seconds",
               SECONDS,
               "Age of the oldest of these records",
-              inbox -> Numbers.seconds(inbox.rows().oldest()));
-
-  /** The dead letters of one consumer. */
-  record Inbox(ScrapedServer server, DeadLetters rows) {
-    static List<Inbox> of(MonitorStatus status) {
-      return ScrapedServer.of(status).stream()
-          .flatMap(
-              server ->
-                  server
-                      .look()
-                      .flatMap(look -> look.sample().discovery().deadLetters().value())
-                      .orElse(List.of())
-                      .stream()
-                      .map(rows -> new Inbox(server, rows)))
-          .toList();
-    }
-  }
+              inbox -> Numbers.seconds(inbox.value().oldest()));
 
   private FindingMetrics() {}
 

@@ -2,16 +2,13 @@ package org.outboxconnect.monitor.internal.metrics;
 
 import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
 
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.status.Look;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ProbeResult;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
+import org.outboxconnect.monitor.internal.metrics.ScrapedServer.Part;
 
 /** Metrics about the monitor itself, which show whether its polls and queries succeed. */
 final class MonitorMetrics {
@@ -61,8 +58,8 @@ final class MonitorMetrics {
               "Polls of the server that failed",
               scraped -> scraped.server().failedPolls());
 
-  static final Group<ServerThresholds> THRESHOLDS =
-      new Group<ServerThresholds>(List.of("server"), each -> List.of(each.server()), each -> false)
+  static final Group<ScrapedServer> THRESHOLDS =
+      new Group<ScrapedServer>(List.of("server"), each -> List.of(each.name()), each -> false)
           .lasting(
               "outbox_monitor_exhaustion_warning_seconds",
               SECONDS,
@@ -74,73 +71,27 @@ final class MonitorMetrics {
               "The same for thresholds.exhaustion-critical",
               each -> Numbers.seconds(each.thresholds().exhaustionCritical()));
 
-  static final Group<Probe> PROBES =
-      new Group<Probe>(
+  static final Group<Part<ProbeResult>> PROBES =
+      new Group<Part<ProbeResult>>(
               List.of("server", "probe"),
-              probe -> List.of(probe.server(), probe.result().probe()),
+              probe -> List.of(probe.server().name(), probe.value().probe()),
               probe -> false)
           .lasting(
               "outbox_monitor_probe_success",
               null,
               "Whether one of the monitor's queries succeeded at the last successful poll; absent if it does not apply to this server",
-              probe -> Numbers.flag(probe.result().success()));
+              probe -> Numbers.flag(probe.value().success()));
 
-  static final Group<LatestEvent> EVENTS =
-      new Group<LatestEvent>(
+  static final Group<Part<ServerStatus.Event>> EVENTS =
+      new Group<Part<ServerStatus.Event>>(
               List.of("server", "event"),
-              happening -> List.of(happening.server(), happening.event().kind()),
+              happening -> List.of(happening.server().name(), happening.value().kind()),
               happening -> false)
           .lasting(
               "outbox_monitor_event_timestamp_seconds",
               SECONDS,
               "Time of the last server event of this kind, such as a role change",
-              happening -> Numbers.timestamp(happening.event().at()));
-
-  /**
-   * The monitor's thresholds, paired with the name of one server. They are exported for each
-   * server, because several monitors with different thresholds can report to the same Prometheus.
-   */
-  record ServerThresholds(String server, Thresholds thresholds) {
-
-    static List<ServerThresholds> of(MonitorStatus status) {
-      return status.servers().stream()
-          .map(server -> new ServerThresholds(server.server(), status.thresholds()))
-          .toList();
-    }
-  }
-
-  /** The outcome of one of the queries that the monitor runs on a server. */
-  record Probe(String server, ProbeResult result) {
-
-    static List<Probe> of(MonitorStatus status) {
-      List<Probe> probes = new ArrayList<>();
-      for (ServerStatus server : status.servers()) {
-        if (server.look() != null) {
-          ProbeResult.of(server.look())
-              .forEach(each -> probes.add(new Probe(server.server(), each)));
-        }
-      }
-      return probes;
-    }
-  }
-
-  /**
-   * The newest server event of one kind, such as a change between primary and standby. It is not an
-   * outbox event.
-   */
-  record LatestEvent(String server, ServerStatus.Event event) {
-
-    static List<LatestEvent> of(MonitorStatus status) {
-      Map<List<String>, LatestEvent> newest = new LinkedHashMap<>();
-      for (ServerStatus server : status.servers()) {
-        for (ServerStatus.Event event : server.events()) {
-          newest.put(
-              List.of(server.server(), event.kind()), new LatestEvent(server.server(), event));
-        }
-      }
-      return List.copyOf(newest.values());
-    }
-  }
+              happening -> Numbers.timestamp(happening.value().at()));
 
   private MonitorMetrics() {}
 

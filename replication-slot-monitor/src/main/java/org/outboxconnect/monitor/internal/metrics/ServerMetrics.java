@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Surroundings;
@@ -46,9 +45,7 @@ final class ServerMetrics {
               "outbox_server_checkpoint_age_seconds",
               SECONDS,
               "Age of the last checkpoint",
-              scraped ->
-                  Numbers.seconds(
-                      scraped.known(Surroundings::checkpoint).map(Checkpoint::age).orElse(null)))
+              scraped -> Numbers.seconds(scraped.known(Surroundings::checkpoint).orElse(null)))
           .gauge(
               "outbox_server_oldest_transaction_age_seconds",
               SECONDS,

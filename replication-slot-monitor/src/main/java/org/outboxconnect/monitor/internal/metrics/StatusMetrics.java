@@ -27,14 +27,16 @@ public final class StatusMetrics implements MultiCollector {
           new Section<>("Findings", FindingMetrics.FINDINGS, MonitorStatus::findings),
           new Section<>("Monitor", MonitorMetrics.ITSELF, status -> List.of(status)),
           new Section<>("Polls", MonitorMetrics.POLLS, ScrapedServer::of),
+          new Section<>("Thresholds", MonitorMetrics.THRESHOLDS, ScrapedServer::of),
           new Section<>(
-              "Thresholds", MonitorMetrics.THRESHOLDS, MonitorMetrics.ServerThresholds::of),
-          new Section<>("Queries", MonitorMetrics.PROBES, MonitorMetrics.Probe::of),
-          new Section<>("Events", MonitorMetrics.EVENTS, MonitorMetrics.LatestEvent::of),
+              "Queries", MonitorMetrics.PROBES, ScrapedServer.parts(ScrapedServer::probes)),
+          new Section<>(
+              "Events", MonitorMetrics.EVENTS, ScrapedServer.parts(ScrapedServer::latestEvents)),
           new Section<>("Servers", ServerMetrics.GROUP, ScrapedServer::of),
           new Section<>("Slots", SlotMetrics.GROUP, MonitorStatus::slots),
           new Section<>("Outbox tables", TableMetrics.GROUP, MonitorStatus::outboxes),
-          new Section<>("Inboxes", FindingMetrics.INBOXES, FindingMetrics.Inbox::of),
+          new Section<>(
+              "Inboxes", FindingMetrics.INBOXES, ScrapedServer.parts(ScrapedServer::deadLetters)),
           new Section<>("Connectors", ConnectMetrics.CONNECTORS, MonitorStatus::connectors),
           new Section<>("Tasks", ConnectMetrics.TASKS, ConnectMetrics.Task::of),
           new Section<>("Canaries", CanaryMetrics.GROUP, MonitorStatus::canaries));

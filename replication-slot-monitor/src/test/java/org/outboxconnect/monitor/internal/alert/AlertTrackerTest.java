@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Subject;
+import org.outboxconnect.diagnosis.internal.status.Words;
 
 class AlertTrackerTest {
 
@@ -225,7 +226,7 @@ class AlertTrackerTest {
             message ->
                 "%s %s %s"
                     .formatted(
-                        message.reason().label(),
+                        Words.label(message.reason()),
                         message.finding().kind().label(),
                         message.finding().severity().name().toLowerCase(Locale.ROOT)))
         .toList();

@@ -21,6 +21,8 @@ import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerBuilder;
 import org.outboxconnect.diagnosis.internal.status.SlotBuilder;
 import org.outboxconnect.diagnosis.internal.status.Statuses;
+import org.outboxconnect.monitor.internal.page.view.Html;
+import org.outboxconnect.monitor.internal.page.view.Overview;
 
 class StatusPageTest {
 
@@ -37,7 +39,7 @@ class StatusPageTest {
     assertThat(page(aServer("db").polled("events", Duration.ofMinutes(6))))
         .contains("headline critical");
     assertThat(page(aServer("db"))).contains("headline info");
-    assertThat(StatusPage.render(Scenes.healthy()))
+    assertThat(new Overview(Scenes.healthy()).render())
         .contains("headline ok", GREEN_TAB_ICON)
         .doesNotContain("Findings</h2>");
   }
@@ -58,15 +60,15 @@ class StatusPageTest {
   @ParameterizedTest(name = "{1}")
   @MethodSource("unknown")
   void should_show_unknown_with_the_reason_instead_of_ok(MonitorStatus status, String reason) {
-    assertThat(StatusPage.render(status))
+    assertThat(new Overview(status).render())
         .contains("headline unknown", "badge unknown", reason)
         .doesNotContain(GREEN_TAB_ICON);
   }
 
   @Test
   void should_not_show_an_outbox_as_ok_when_it_is_unknown_or_stale_or_its_slot_is_lost() {
-    assertThat(StatusPage.render(Scenes.healthy())).contains("card outbox ok");
-    assertThat(StatusPage.render(Scenes.unknown())).contains("card outbox unknown");
+    assertThat(new Overview(Scenes.healthy()).render()).contains("card outbox ok");
+    assertThat(new Overview(Scenes.unknown()).render()).contains("card outbox unknown");
     assertThat(
             page(
                 aServer("db")
@@ -80,7 +82,7 @@ class StatusPageTest {
 
   @Test
   void should_show_findings_first_and_then_each_signal() {
-    assertThat(StatusPage.render(Scenes.stalled()))
+    assertThat(new Overview(Scenes.stalled()).render())
         .containsSubsequence(
             ">Findings</h2>",
             "card finding critical",
@@ -126,7 +128,7 @@ class StatusPageTest {
                 .outbox("o", "a", Duration.ofMinutes(9), 5));
 
     assertThat(status.findings()).hasSizeGreaterThan(1);
-    assertThat(StatusPage.render(status)).containsOnlyOnce("card finding ");
+    assertThat(new Overview(status).render()).containsOnlyOnce("card finding ");
   }
 
   @Test
@@ -135,7 +137,7 @@ class StatusPageTest {
         aServer("db").with(aSlot("a").lost(null)).seenAgo(Duration.ofHours(1)).failing("08001");
 
     for (MonitorStatus status : List.of(Scenes.stalled(), Statuses.of(down))) {
-      String page = StatusPage.render(status);
+      String page = new Overview(status).render();
       assertThat(status.findings().stream().map(Finding::cause))
           .hasSizeGreaterThan(1)
           .allSatisfy(cause -> assertThat(page).containsOnlyOnce(cause));
@@ -146,13 +148,13 @@ class StatusPageTest {
   @Test
   void should_be_the_same_page_when_the_machine_has_other_digits() {
     MonitorStatus status = Statuses.eventful();
-    String page = StatusPage.render(status);
-    OtherDigits.during(() -> assertThat(StatusPage.render(status)).isEqualTo(page));
+    String page = new Overview(status).render();
+    OtherDigits.during(() -> assertThat(new Overview(status).render()).isEqualTo(page));
   }
 
   @Test
   void should_show_the_most_urgent_slot_first_with_its_figures() {
-    assertThat(StatusPage.render(Statuses.eventful()))
+    assertThat(new Overview(Statuses.eventful()).render())
         .containsSubsequence(">Slots</h2>", ">orders_outbox</h3>", ">audit_outbox</h3>")
         .contains(
             "retained 41 GiB",
@@ -182,7 +184,7 @@ class StatusPageTest {
 
   @Test
   void should_keep_hostile_text_as_text() {
-    String page = StatusPage.render(Statuses.hostile());
+    String page = new Overview(Statuses.hostile()).render();
 
     assertThat(page)
         .contains("&lt;script&gt;alert('x')&lt;/script&gt;", "&lt;img src=x")
@@ -192,20 +194,20 @@ class StatusPageTest {
 
   @Test
   void should_reload_with_each_poll() {
-    assertThat(StatusPage.render(Statuses.calm()))
+    assertThat(new Overview(Statuses.calm()).render())
         .contains("<meta http-equiv=\"refresh\" content=\"15\">");
   }
 
   @Test
   void should_allow_its_own_style_only() {
-    assertThat(StatusPage.contentSecurityPolicy())
+    assertThat(Html.CONTENT_SECURITY_POLICY)
         .matches(".*style-src 'sha256-[A-Za-z0-9+/]{43}='.*")
         .doesNotContain("unsafe");
-    assertThat(StatusPage.render(Statuses.eventful())).doesNotContain(" style=\"");
+    assertThat(new Overview(Statuses.eventful()).render()).doesNotContain(" style=\"");
   }
 
   private static String page(ServerBuilder... servers) {
     MonitorStatus status = Statuses.of(servers);
-    return StatusPage.render(status);
+    return new Overview(status).render();
   }
 }

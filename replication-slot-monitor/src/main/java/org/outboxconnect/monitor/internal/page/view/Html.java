@@ -6,10 +6,10 @@ import gg.jte.html.HtmlInterceptor;
 import gg.jte.html.HtmlTemplateOutput;
 import gg.jte.html.OwaspHtmlTemplateOutput;
 import gg.jte.output.StringOutput;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.contract.internal.Resources;
 
 /** Renders templates with HTML escaping, and holds the style sheet that all pages share. */
@@ -23,8 +23,15 @@ public final class Html {
    */
   static final String STYLE = read("status.css").replace("\r\n", "\n");
 
-  /** The style sheet's hash, in the format of a content security policy. */
-  public static final String STYLE_HASH = sha256(STYLE);
+  /** The style sheet's SHA-256 hash, in Base64. */
+  private static final String STYLE_HASH =
+      Base64.getEncoder()
+          .encodeToString(HexFormat.of().parseHex(Hex.sha256(STYLE.getBytes(UTF_8))));
+
+  /** The value of the HTTP header that allows only the style sheet and the browser tab's icon. */
+  public static final String CONTENT_SECURITY_POLICY =
+      "default-src 'none'; style-src 'sha256-%s'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+          .formatted(STYLE_HASH);
 
   /**
    * Matches the characters that could disguise a name on the page: control characters, and Unicode
@@ -57,14 +64,5 @@ public final class Html {
 
   static String read(String resource) {
     return Resources.text(Html.class, RESOURCES + resource);
-  }
-
-  private static String sha256(String text) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
-      return "sha256-" + Base64.getEncoder().encodeToString(hash);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
   }
 }

@@ -49,7 +49,7 @@ public final class Overview {
         status.slots().stream().sorted(Level.<SlotStatus>urgentFirst(Overview::levelOf)).toList();
   }
 
-  /** The complete HTML document. */
+  /** The complete HTML document, which needs no script and no other file. */
   public String render() {
     return Html.render(JtestatusGenerated::render, this);
   }
@@ -89,7 +89,7 @@ public final class Overview {
             findings.stream().filter(each -> each.kind().isUnknown()).map(Finding::subject),
             outboxes.stream()
                 .filter(each -> !each.stale() && each.outbox().oldestUnpublished() == null)
-                .map(Overview::subject),
+                .map(ServerOutbox::subject),
             status.servers().stream()
                 .filter(each -> !isCurrent(each))
                 .map(each -> Subject.of(each.server())))
@@ -104,7 +104,7 @@ public final class Overview {
         outbox.outbox().sample().slots().stream()
             .map(slot -> new Subject(outbox.server(), Subject.Type.SLOT, "", slot))
             .toList();
-    return worst(about -> about.equals(subject(outbox)) || relays.contains(about));
+    return worst(about -> about.equals(outbox.subject()) || relays.contains(about));
   }
 
   @Nullable Finding worst(Predicate<Subject> about) {
@@ -151,10 +151,5 @@ public final class Overview {
         && status.servers().stream()
             .filter(server -> server.server().equals(finding.subject().server()))
             .anyMatch(server -> server.isStale(status.at(), status.pollInterval()));
-  }
-
-  private static Subject subject(ServerOutbox outbox) {
-    var watch = outbox.outbox().sample().watch();
-    return new Subject(outbox.server(), Subject.Type.OUTBOX, watch.schema(), watch.table());
   }
 }

@@ -40,15 +40,13 @@ public record Checkup(Thresholds thresholds) {
   public Reading<Look> look(
       ServerPoller poller, Function<ServerSample, Map<String, ConnectSample>> connectors) {
     ServerHistory history = new ServerHistory();
-    Reading<ServerSample> reading = poller.poll(history);
-    if (reading instanceof Reading.Unknown<ServerSample> failure) {
-      return new Reading.Unknown<>(failure.reason(), failure.detail(), failure.isUnreachable());
-    }
-    ServerSample sample = reading.value().orElseThrow();
+
     Assessor assessor = new Assessor(Set.of(), Limits.UNKNOWN, thresholds, Commands.UNKNOWN);
     SampleProcessor processor = new SampleProcessor(slot -> true, assessor, history);
-    return Reading.known(
-        processor.process(sample.withConnectors(connectors.apply(sample)), Duration.ZERO).look());
+    return poller
+        .poll(history)
+        .map(sample -> sample.withConnectors(connectors.apply(sample)))
+        .map(sample -> processor.process(sample, Duration.ZERO).look());
   }
 
   /**

@@ -8,15 +8,20 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -62,6 +67,10 @@ public final class RestClient {
     this.login = login;
   }
 
+  /** The HTTP status and the body of a response. */
+  @SuppressWarnings("ArrayRecordComponent") // A reply is never compared.
+  public record Reply(int status, byte[] body) {}
+
   /** Prepares the HTTP client, which several clusters can share. */
   public static HttpClient.Builder http(Duration connectTimeout) {
     return HttpClient.newBuilder()
@@ -87,8 +96,7 @@ public final class RestClient {
    *
    * @param json the request's body; null for none
    */
-  public Reading<HttpResponse<byte[]>> exchange(
-      String method, String path, @Nullable String json, TimeLeft time) {
+  public Reading<Reply> exchange(String method, String path, @Nullable String json, TimeLeft time) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(uri(path))
             .header("Content-Type", "application/json")
@@ -106,7 +114,7 @@ public final class RestClient {
   public boolean answers(String worker, TimeLeft time) {
     try {
       URI health = URI.create("%s://%s/health".formatted(workers.get(0).getScheme(), worker));
-      return ask(HttpRequest.newBuilder(health).build(), time).isAlive();
+      return isAlive(exchange(HttpRequest.newBuilder(health).build(), MAX_POLL_BYTES, time));
     } catch (IllegalArgumentException noAddress) {
       return false; // The host name is invalid, for example because it has an underscore.
     }
@@ -114,15 +122,22 @@ public final class RestClient {
 
   private Reading<byte[]> send(String path, HttpRequest.Builder request, TimeLeft time) {
     authorize(request);
-    Response answer = new Response(false, Reading.unknown(Reason.TIMED_OUT, "the poll timed out"));
+    Reading<Reply> reply = Reading.unknown(Reason.TIMED_OUT, "the poll timed out");
     for (int tried = 0; tried < workers.size() && !time.isOver(); tried++) {
-      answer = ask(request.uri(uri(path)).build(), time);
-      if (answer.isAlive()) {
-        return answer.body();
+      URI uri = uri(path);
+      reply = exchange(request.uri(uri).build(), MAX_POLL_BYTES, time);
+      if (isAlive(reply)) {
+        break;
+      } else if (reply instanceof Reading.Unknown<?> failure) {
+        reply =
+            Reading.unknown(
+                failure.reason(),
+                "worker [%s]: %s".formatted(uri.getAuthority(), failure.detail()));
       }
       preferred = (preferred + 1) % workers.size();
     }
-    return answer.body();
+    return reply.flatMap(
+        found -> found.status() / 100 == 2 ? Reading.known(found.body()) : error(found.status()));
   }
 
   private void authorize(HttpRequest.Builder request) {
@@ -147,34 +162,31 @@ public final class RestClient {
     return URI.create(url() + path);
   }
 
-  /**
-   * The result of one request. {@code isAlive} is true if the worker answered with a status below
-   * 500, even if it rejected the request.
-   */
-  private record Response(boolean isAlive, Reading<byte[]> body) {}
-
-  private Response ask(HttpRequest request, TimeLeft time) {
-    Reading<HttpResponse<byte[]>> reading = exchange(request, MAX_POLL_BYTES, time);
-    if (reading instanceof Reading.Unknown<?> failure) {
-      String worker = request.uri().getAuthority();
-      return new Response(
-          false,
-          Reading.unknown(failure.reason(), "worker [%s]: %s".formatted(worker, failure.detail())));
-    }
-    HttpResponse<byte[]> response = reading.value().orElseThrow();
-    int status = response.statusCode();
-    return new Response(
-        status < 500, status / 100 == 2 ? Reading.known(response.body()) : error(status));
+  /** Whether the worker has answered without a server error, even if it rejected the request. */
+  private static boolean isAlive(Reading<Reply> reply) {
+    return reply.value().filter(found -> found.status() < 500).isPresent();
   }
 
-  private Reading<HttpResponse<byte[]>> exchange(
-      HttpRequest request, long maxBytes, TimeLeft time) {
-    CompletableFuture<HttpResponse<byte[]>> pending =
-        http.sendAsync(request, head -> new LimitedBody(maxBytes));
+  private Reading<Reply> exchange(HttpRequest request, long maxBytes, TimeLeft time) {
+    List<byte[]> parts = new ArrayList<>();
+    AtomicInteger size = new AtomicInteger();
+    Consumer<byte[]> collect =
+        part -> {
+          if (size.addAndGet(part.length) > maxBytes) {
+            // The client then closes the connection, and fails the request.
+            throw new IllegalStateException("the response is too long");
+          }
+          parts.add(part);
+        };
+    CompletableFuture<HttpResponse<Void>> pending =
+        http.sendAsync(request, BodyHandlers.ofByteArrayConsumer(part -> part.ifPresent(collect)));
     try {
       // Apply the deadline here, because HttpClient's own timeout covers only the response's
       // headers.
-      return Reading.known(pending.get(time.nanos(), TimeUnit.NANOSECONDS));
+      int status = pending.get(time.nanos(), TimeUnit.NANOSECONDS).statusCode();
+      ByteBuffer body = ByteBuffer.allocate(size.get());
+      parts.forEach(body::put);
+      return Reading.known(new Reply(status, body.array()));
     } catch (TimeoutException late) {
       return Reading.unknown(Reason.TIMED_OUT, "timed out");
     } catch (ExecutionException failed) {

@@ -221,40 +221,6 @@ public final class SlotHistory {
   }
 
   /**
-   * Whether the retained WAL is growing. That is the case if its minimum during the last {@code
-   * time} exceeds its maximum during the equally long period before.
-   */
-  public boolean retainedGrows(Duration time) {
-    return grows(SlotPoint::retained, time);
-  }
-
-  /**
-   * Whether the lag is growing. That is the case if its minimum during the last {@code time}
-   * exceeds its maximum during the equally long period before.
-   */
-  public boolean behindGrows(Duration time) {
-    return grows(SlotPoint::behind, time);
-  }
-
-  /** Change of the bytes retained over the last {@code window}; empty if unknown. */
-  public Optional<Long> retainedChange(Duration window) {
-    return change(SlotPoint::retained, window);
-  }
-
-  /** Change of the consumer's lag, in bytes, over the last {@code window}; empty if unknown. */
-  public Optional<Long> behindChange(Duration window) {
-    return change(SlotPoint::behind, window);
-  }
-
-  /**
-   * The bytes that logical decoding has spilled to temporary files, or streamed before their
-   * transaction ended, over the last {@code window}; empty if unknown.
-   */
-  public Optional<Long> spilled(Duration window) {
-    return change(SlotPoint::spilled, window);
-  }
-
-  /**
    * How long logical decoding has been spilling changes to temporary files, or streaming them,
    * without completing a transaction. The result is at most half an hour.
    */
@@ -262,11 +228,16 @@ public final class SlotHistory {
     return points.spilling();
   }
 
-  private boolean grows(Function<SlotPoint, @Nullable Long> measure, Duration time) {
+  /**
+   * Whether a distance is growing. That is the case if its minimum during the last {@code time}
+   * exceeds its maximum during the equally long period before.
+   */
+  public boolean grows(Function<SlotPoint, @Nullable Long> measure, Duration time) {
     return hasWatched(time.multipliedBy(2)) && points.grow(measure, time);
   }
 
-  private Optional<Long> change(Function<SlotPoint, @Nullable Long> measure, Duration window) {
+  /** By how many bytes a distance has changed over the last {@code window}; empty if unknown. */
+  public Optional<Long> change(Function<SlotPoint, @Nullable Long> measure, Duration window) {
     return hasWatched(window) ? points.change(measure, window) : Optional.empty();
   }
 

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.observe.RegistryProbe.Registered;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.Reading.Reason;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
@@ -84,7 +85,7 @@ record OutboxProbes(
         outbox,
         publication == null
             ? Reading.unknown(Reason.NOT_APPLICABLE, "no publication is configured")
-            : session.ask(open -> table.publication(open, publication)),
+            : session.ask(table::publications).map(all -> Publication.named(publication, all)),
         session.ask(table::statistics),
         switch (outbox.mode()) {
           case POLLING, TRANSIENT -> table.unmarked(session, status);

@@ -3,7 +3,6 @@ package org.outboxconnect.diagnosis.internal.observe;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
@@ -84,11 +83,8 @@ record OutboxTable(String schema, String table) {
                  JOIN outbox ON outbox.relnamespace = s.pnnspid WHERE s.pnpubid = p.oid)
       """;
 
-  private static final GatedColumn HAS_TABLE =
-      new GatedColumn("has_table", "bool", Map.of(0, BY_NAME, 150000, BY_NAME + BY_SCHEMA));
-
   private static final String PUBLICATIONS =
-      "SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s FROM pg_catalog.pg_publication AS p";
+      "SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s AS has_table FROM pg_catalog.pg_publication AS p";
 
   /**
    * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that
@@ -140,26 +136,14 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads from the catalogs what a publication publishes of this table. The view
+   * Reads from the catalogs what each publication publishes of this table. The view
    * pg_publication_tables has the same information, but is not used because it opens the tables and
    * so waits for locks.
    */
-  Publication publication(Session session, String name) throws SQLException {
-    List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);
-    return found.isEmpty()
-        ? new Publication(name, false, false, false, GapNotes.NONE)
-        : found.get(0);
-  }
-
-  /** Reads what each publication of the database publishes of this table. */
   List<Publication> publications(Session session) throws SQLException {
-    return publications(session, "", schema, table);
-  }
-
-  private static List<Publication> publications(
-      Session session, String condition, Object... parameters) throws SQLException {
+    String hasTable = session.version() >= 150000 ? BY_NAME + BY_SCHEMA : BY_NAME;
     return session.list(
-        WITH + PUBLICATIONS.formatted(HAS_TABLE.on(session.version())) + condition,
+        WITH + PUBLICATIONS.formatted(hasTable),
         row ->
             new Publication(
                 row.text("pubname"),
@@ -167,7 +151,8 @@ record OutboxTable(String schema, String table) {
                 row.flag("pubinsert"),
                 row.flag("has_table"),
                 GapNotes.of(row.textOrNull("comment"))),
-        parameters);
+        schema,
+        table);
   }
 
   /**

@@ -132,8 +132,8 @@ final class RegistryProbe {
   /** Reads the outboxes of one installation, and returns their number. */
   private Reading<Integer> status(Session session, Schema home) {
     String query = PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname";
-    Reading<Reading<Integer>> count =
-        session.ask(
+    return session
+        .<Reading<Integer>>ask(
             open -> {
               if (SchemaPart.OUTBOX.isTooOld(open.connection(), home.quoted())) {
                 return tooOld(home);
@@ -142,10 +142,8 @@ final class RegistryProbe {
               outboxesByHome.put(home.name(), found);
               return Reading.known(found.size());
             },
-            "outbox_monitor" + home.roleSuffix());
-    return count instanceof Reading.Unknown<?> failure
-        ? Reading.unknown(failure.reason(), failure.detail())
-        : count.value().orElseThrow();
+            "outbox_monitor" + home.roleSuffix())
+        .flatMap(count -> count);
   }
 
   private static Reading<Integer> tooOld(Schema home) {

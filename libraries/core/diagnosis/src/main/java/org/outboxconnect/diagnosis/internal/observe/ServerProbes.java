@@ -1,13 +1,13 @@
 package org.outboxconnect.diagnosis.internal.observe;
 
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
@@ -90,10 +90,10 @@ final class ServerProbes {
             row -> row.flag("waits"));
   }
 
-  static Checkpoint checkpoint(Session session) throws SQLException {
+  static Duration checkpoint(Session session) throws SQLException {
     return session.one(
         "SELECT extract(epoch FROM clock_timestamp() - checkpoint_time) AS age FROM pg_catalog.pg_control_checkpoint()",
-        row -> new Checkpoint(row.age("age")));
+        row -> row.age("age"));
   }
 
   /**

@@ -2,9 +2,7 @@ package org.outboxconnect.diagnosis.internal.observe;
 
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.ServerPosition;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
@@ -25,32 +23,28 @@ import org.outboxconnect.diagnosis.internal.sample.SlotSample;
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 
-  private static final String FAILOVER_SLOTS =
-      " FROM pg_catalog.pg_replication_slots WHERE failover AND invalidation_reason IS NULL";
+  /**
+   * The columns that PostgreSQL 17 has added. Version 16 has {@code conflicting} too, but sets it
+   * after any invalidation, not only after a recovery conflict. A slot counts as a synced copy only
+   * on a standby, because {@code synced} stays true after a promotion.
+   */
+  private static final String SINCE_17 =
+      """
+      sl.conflicting AS conflicting, sl.invalidation_reason, sl.failover,
+      extract(epoch FROM clock_timestamp() - sl.inactive_since) AS inactive_age,
+      sl.synced AND pos.standby AS synced,
+      (SELECT max(age(catalog_xmin))::int8 FROM pg_catalog.pg_replication_slots
+        WHERE failover AND invalidation_reason IS NULL) AS failover_xmin_age,
+      snd.replay_lsn >= (SELECT min(restart_lsn) FROM pg_catalog.pg_replication_slots
+        WHERE failover AND invalidation_reason IS NULL) AS failover_replayed
+      """;
 
-  private static final List<GatedColumn> COLUMNS =
-      List.of(
-          new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
-          // Read this column only on PostgreSQL 17 and later. PostgreSQL 16 has the column too, but
-          // sets it after any invalidation, not only after a recovery conflict.
-          new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
-          new GatedColumn(
-              "inactive_age",
-              "float8",
-              Map.of(170000, "extract(epoch FROM clock_timestamp() - sl.inactive_since)")),
-          new GatedColumn("invalidation_reason", "text", Map.of(170000, "sl.invalidation_reason")),
-          new GatedColumn("failover", "bool", Map.of(170000, "sl.failover")),
-          new GatedColumn(
-              "failover_xmin_age",
-              "int8",
-              Map.of(170000, "(SELECT max(age(catalog_xmin))::int8" + FAILOVER_SLOTS + ")")),
-          new GatedColumn(
-              "failover_replayed",
-              "bool",
-              Map.of(170000, "snd.replay_lsn >= (SELECT min(restart_lsn)" + FAILOVER_SLOTS + ")")),
-          // A slot counts as a synced copy only on a standby. PostgreSQL's column stays true after
-          // a promotion, although the slot is then no longer a copy of the primary's slot.
-          new GatedColumn("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
+  private static final String BEFORE_17 =
+      """
+      NULL::bool AS conflicting, NULL::text AS invalidation_reason, NULL::bool AS failover,
+      NULL::float8 AS inactive_age, NULL::bool AS synced,
+      NULL::int8 AS failover_xmin_age, NULL::bool AS failover_replayed
+      """;
 
   private static final String QUERY =
       """
@@ -64,7 +58,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
         FROM (SELECT pg_catalog.pg_is_in_recovery() AS standby) AS role)
       SELECT pos.standby, pos.head - '0/0'::pg_lsn AS head, pos.decodable - '0/0'::pg_lsn AS decodable,
              sl.slot_name, sl.slot_type, sl.plugin, sl.database, sl.active, sl.active_pid,
-             sl.database <> pg_catalog.current_database() AS in_other_database, sl.wal_status, sl.safe_wal_size,
+             sl.database <> pg_catalog.current_database() AS in_other_database, sl.wal_status, sl.safe_wal_size, sl.two_phase,
              age(sl.xmin)::int8 AS xmin_age, age(sl.catalog_xmin)::int8 AS catalog_xmin_age,
              sl.catalog_xmin::text::int8 AS catalog_xmin,
              sl.restart_lsn - '0/0'::pg_lsn AS restart, sl.confirmed_flush_lsn - '0/0'::pg_lsn AS confirmed,
@@ -109,8 +103,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
   }
 
   static String query(int version) {
-    return QUERY.formatted(
-        COLUMNS.stream().map(column -> column.on(version)).collect(Collectors.joining(", ")));
+    return QUERY.formatted(version >= 170000 ? SINCE_17 : BEFORE_17);
   }
 
   private static Found found(Row row) throws SQLException {

@@ -11,6 +11,7 @@ import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.forecast.WalLoad;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.history.SlotHistory;
+import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
@@ -106,7 +107,8 @@ public record Assessor(
    * slot retained more WAL throughout that time than in the period before.
    */
   private static boolean isStuck(SlotHistory moves, Duration window) {
-    return Situation.reached(moves.flatGrowth(), window) || moves.retainedGrows(window);
+    return Situation.reached(moves.flatGrowth(), window)
+        || moves.grows(SlotPoint::retained, window);
   }
 
   private SlotAssessment absent(String name, ServerSample sample, ServerHistory history) {

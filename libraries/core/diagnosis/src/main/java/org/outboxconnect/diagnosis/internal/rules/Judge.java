@@ -101,7 +101,8 @@ final class Judge {
   }
 
   private static Judgement withSpill(Judgement judgement, Situation now) {
-    return now.cdcOutbox()
+    return now.server()
+        .spillable(now.slot().name())
         .filter(outbox -> STALLED.contains(judgement.verdict()))
         .filter(outbox -> severityByTime(now) != Severity.OK)
         .map(outbox -> judgement.offering(now.commands().spill(outbox)))

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
 
 /**
@@ -32,7 +33,7 @@ final class ProgressRules {
     Duration spilling = now.history().spilling();
     if (!now.isResponsive()
         || !reached(spilling, now.limits().giantInfo())
-        || now.history().spilled(now.limits().giantInfo()).orElse(0L) <= 0) {
+        || now.history().change(SlotPoint::spilled, now.limits().giantInfo()).orElse(0L) <= 0) {
       return Optional.empty();
     }
     return now.draft(
@@ -164,7 +165,8 @@ final class ProgressRules {
     boolean growing =
         now.isActive()
             && !now.hasJustResumed()
-            && ((now.history().behindGrows(now.trendWindow()) && now.isBehind(now.segmentBytes()))
+            && ((now.history().grows(SlotPoint::behind, now.trendWindow())
+                    && now.isBehind(now.segmentBytes()))
                 || (now.stuck() && now.retains(now.segmentBytes())));
     if (!now.isUnreserved() && !growing && !now.isLate()) {
       return Optional.empty();
@@ -199,7 +201,7 @@ final class ProgressRules {
   static Optional<Judgement> healthy(Situation now) {
     if (now.isActive()
         && now.isBehind(now.segmentBytes())
-        && now.history().behindChange(now.limits().shortestTrend()).orElse(0L) < 0) {
+        && now.history().change(SlotPoint::behind, now.limits().shortestTrend()).orElse(0L) < 0) {
       return now.healthy(Verdict.CATCHING_UP, "The %s is catching up".formatted(now.reader()));
     }
     if (now.history().looks() < 2 && now.retains(now.segmentBytes())) {

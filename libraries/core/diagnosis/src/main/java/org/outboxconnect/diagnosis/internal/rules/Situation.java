@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.forecast.Forecast;
 import org.outboxconnect.diagnosis.internal.forecast.Headroom;
@@ -170,17 +169,6 @@ record Situation(
         : isOneTable()
             ? "Dropping the slot loses every event that it has not delivered, except RETAINED rows"
             : "Dropping the slot loses every change that it has not delivered";
-  }
-
-  /**
-   * Returns the status of an outbox whose slot {@code outboxctl spill} may drop; empty if there is
-   * none. That requires OutboxCdcSource, because no other connector delivers from the table.
-   */
-  Optional<RelayStatus> cdcOutbox() {
-    return outboxes().stream()
-        .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-        .filter(status -> status.isCdc() && status.keepsRows())
-        .findFirst();
   }
 
   boolean hasHeartbeats() {

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
+import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
@@ -46,7 +46,7 @@ final class StallRules {
       return Optional.empty();
     }
     Duration total = silent.plus(now.history().inactive());
-    Optional<Duration> checkpoint = now.server().around().checkpoint().value().map(Checkpoint::age);
+    Optional<Duration> checkpoint = now.server().around().checkpoint().value();
     boolean stalled =
         now.isActive()
             && now.isUnreserved()
@@ -172,7 +172,7 @@ final class StallRules {
     boolean growing =
         now.retains(now.segmentBytes())
             && now.history()
-                .retainedChange(now.limits().inactiveWarning())
+                .change(SlotPoint::retained, now.limits().inactiveWarning())
                 .filter(change -> change > ServerHistory.RESIDUE_BYTES)
                 .isPresent();
     if (growing) {

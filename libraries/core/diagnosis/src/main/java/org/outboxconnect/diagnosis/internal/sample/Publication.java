@@ -1,5 +1,6 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
+import java.util.List;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 
 /**
@@ -12,4 +13,13 @@ import org.outboxconnect.contract.internal.postgresql.GapNotes;
  * @param notes what the scripts of the one-table setup have noted in its comment
  */
 public record Publication(
-    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {}
+    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {
+
+  /** Returns the publication of this name, or one that does not exist. */
+  public static Publication named(String name, List<Publication> all) {
+    return all.stream()
+        .filter(each -> each.name.equals(name))
+        .findFirst()
+        .orElse(new Publication(name, false, false, false, GapNotes.NONE));
+  }
+}

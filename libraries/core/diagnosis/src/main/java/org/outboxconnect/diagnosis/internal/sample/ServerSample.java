@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * What one poll of one server found. Immutable.
@@ -37,9 +38,6 @@ public record ServerSample(
    */
   public record Postgres(int version, ServerPosition position) {}
 
-  /** What {@link #version} returns for a database other than PostgreSQL. */
-  public static final int NOT_POSTGRESQL = 0;
-
   /** Copies the collections. */
   public ServerSample {
     slots = List.copyOf(slots);
@@ -52,12 +50,9 @@ public record ServerSample(
     return postgres != null;
   }
 
-  /**
-   * The {@code server_version_num} from {@link Postgres}, or {@link #NOT_POSTGRESQL} for another
-   * database.
-   */
+  /** The {@code server_version_num}; 0 for a database other than PostgreSQL. */
   public int version() {
-    return postgres == null ? NOT_POSTGRESQL : postgres.version();
+    return postgres == null ? 0 : postgres.version();
   }
 
   /** Returns the server's WAL position. Call this method only if {@link #isPostgres} is true. */
@@ -98,6 +93,17 @@ public record ServerSample(
   public boolean keepsRowsOf(String slot) {
     List<OutboxSample> relayed = outboxesOf(slot);
     return !relayed.isEmpty() && relayed.stream().allMatch(OutboxSample::keepsRows);
+  }
+
+  /**
+   * Returns the status of an outbox whose slot {@code outboxctl spill} may drop; empty if there is
+   * none. That requires OutboxCdcSource, because no other connector delivers from the table.
+   */
+  public Optional<RelayStatus> spillable(String slot) {
+    return outboxesOf(slot).stream()
+        .flatMap(outbox -> Stream.ofNullable(outbox.status()))
+        .filter(status -> status.isCdc() && status.keepsRows())
+        .findFirst();
   }
 
   /** Whether a slot relays the table of a one-table setup. */

@@ -2,7 +2,6 @@ package org.outboxconnect.diagnosis.internal.sample;
 
 import java.util.List;
 import java.util.Set;
-import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 
@@ -54,11 +53,7 @@ public record StandaloneTable(
   public OutboxSample relayedBy(String slot, String publication) {
     return new OutboxSample(
         new OutboxWatch(schema, table, OutboxMode.ONE_TABLE, slot, publication),
-        Reading.known(
-            publications.stream()
-                .filter(each -> each.name().equals(publication))
-                .findFirst()
-                .orElse(new Publication(publication, false, false, false, GapNotes.NONE))),
+        Reading.known(Publication.named(publication, publications)),
         Reading.known(statistics),
         stayed,
         null,

@@ -1,5 +1,6 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
+import java.time.Duration;
 import java.util.Map;
 
 /**
@@ -8,7 +9,7 @@ import java.util.Map;
  *
  * @param identity the values that identify the server
  * @param settings the server's settings
- * @param checkpoint the server's last checkpoint
+ * @param checkpoint the age of the last checkpoint, by the server's clock
  * @param writers the open transactions that have a transaction ID
  * @param prepared the transactions that are prepared for a two-phase commit
  * @param statistics each slot's decoding statistics
@@ -20,7 +21,7 @@ import java.util.Map;
 public record Surroundings(
     Reading<ServerIdentity> identity,
     Reading<Settings> settings,
-    Reading<Checkpoint> checkpoint,
+    Reading<Duration> checkpoint,
     Reading<OpenTransactions> writers,
     Reading<OpenTransactions> prepared,
     Reading<Map<String, SlotStatistics>> statistics,

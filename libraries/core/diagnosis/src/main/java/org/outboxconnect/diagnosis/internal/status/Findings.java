@@ -13,7 +13,6 @@ import org.outboxconnect.diagnosis.internal.rules.ServerRules;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 
 /**
  * Collects the findings about all outboxes, slots, connectors and servers in a {@link
@@ -49,9 +48,7 @@ final class Findings {
   }
 
   private void addOutbox(ServerOutbox outbox) {
-    OutboxWatch watch = outbox.outbox().sample().watch();
-    Subject subject =
-        new Subject(outbox.server(), Subject.Type.OUTBOX, watch.schema(), watch.table());
+    Subject subject = outbox.subject();
     outbox
         .outbox()
         .diagnoses()

@@ -61,8 +61,7 @@ final class MissingConnectors {
       }
     }
     if (relay != null && relay.isPolling() && relay.instances().isEmpty()) {
-      Subject subject =
-          new Subject(server, Subject.Type.OUTBOX, sample.watch().schema(), sample.watch().table());
+      Subject subject = Subject.of(server, sample.watch());
       absent(server, null).ifPresent(connector -> add(subject, connector, look, outbox));
     }
   }

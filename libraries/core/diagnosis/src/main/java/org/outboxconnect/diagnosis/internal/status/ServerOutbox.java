@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.status;
 
-import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
-
 /**
  * One outbox as the monitor shows it, for example on its status page.
  *
@@ -13,7 +11,11 @@ public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {
 
   /** The outbox's table name with its schema, which is unique for the configured server. */
   public String name() {
-    OutboxWatch watch = outbox.sample().watch();
-    return "%s.%s".formatted(watch.schema(), watch.table());
+    return subject().fullName();
+  }
+
+  /** The subject of the findings about this outbox. */
+  public Subject subject() {
+    return Subject.of(server, outbox.sample().watch());
   }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.diagnosis.internal.status;
 
+import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+
 /**
  * What a finding is about.
  *
@@ -23,6 +25,11 @@ public record Subject(String server, Type type, String schema, String name) {
   /** Returns the subject that stands for a server itself. */
   public static Subject of(String server) {
     return new Subject(server, Type.SERVER, "", server);
+  }
+
+  /** Returns the subject that stands for an outbox. */
+  public static Subject of(String server, OutboxWatch outbox) {
+    return new Subject(server, Type.OUTBOX, outbox.schema(), outbox.table());
   }
 
   /** The name, with the schema for an outbox. */

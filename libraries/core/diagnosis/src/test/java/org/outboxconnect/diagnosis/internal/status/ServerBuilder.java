@@ -13,7 +13,6 @@ import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
-import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -227,7 +226,7 @@ public final class ServerBuilder {
     return new Surroundings(
         Reading.known(new ServerIdentity(identifier, 3, Instant.parse("2026-11-01T06:30:00Z"))),
         Reading.known(new Settings(Map.of())),
-        Reading.known(new Checkpoint(Duration.ofMinutes(2))),
+        Reading.known(Duration.ofMinutes(2)),
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_read_all_stats")
             : writers(),
