@@ -213,6 +213,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of(
               "libraries/core/diagnosis",
               DIAGNOSIS,
+              "com.fasterxml.jackson.core..", // optional: only for the responses of Connect
               URLS,
               STORE_ADMIN,
               "org.postgresql..",
