@@ -33,6 +33,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   private static final Duration BUSY_POLL = Duration.ofMillis(10);
   private static final Duration BUSY_WAIT = Duration.ofMillis(100);
   private static final Duration IDLE_CHECK = Duration.ofSeconds(10);
+  private static final Duration FULL_CHECK = Duration.ofSeconds(1);
   private static final Duration POSITION_CHECK = Duration.ofSeconds(1);
 
   private final Settings settings;
@@ -48,6 +49,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   private final Batches batches;
   private final LogEnds logEnds;
   private long checkDueAt = System.nanoTime();
+  private long fullCheckDueAt = System.nanoTime();
   private long positionsDueAt = System.nanoTime();
 
   PollLoop(
@@ -164,7 +166,14 @@ final class PollLoop implements ConsumerRebalanceListener {
     poll.records()
         .forEach(
             (each, own) -> offsets.cursor(each).ifPresent(it -> it.beginAt(own.get(0).offset())));
-    batches.start(new Batch(poll.records(), positions, offsets.checkpoints(), offsets.mirrored()));
+    // With many partitions, checking those without records would slow every batch down.
+    boolean checksAll =
+        isCheckDue || poll.records().isEmpty() || System.nanoTime() - fullCheckDueAt >= 0;
+    if (checksAll) {
+      fullCheckDueAt = System.nanoTime() + FULL_CHECK.toNanos();
+    }
+    batches.start(
+        new Batch(poll.records(), positions, offsets.checkpoints(), offsets.mirrored(), checksAll));
   }
 
   /**

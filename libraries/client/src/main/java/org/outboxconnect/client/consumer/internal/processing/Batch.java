@@ -42,6 +42,7 @@ public final class Batch {
   private final Map<TopicPartition, Range> ranges = new HashMap<>();
   private final Map<TopicPartition, Long> positions;
   private final Map<TopicPartition, Long> checkpoints;
+  private final boolean checksAll;
   private final Map<TopicPartition, Long> mirroredCheckpoints = new HashMap<>();
   private final Map<TopicPartition, OptionalLong> rewinds = new ConcurrentHashMap<>();
   private final Map<TopicPartition, Long> truncations = new ConcurrentHashMap<>();
@@ -71,7 +72,7 @@ public final class Batch {
    * the final progress of partitions that the consumer gives up.
    */
   public static Batch empty() {
-    return new Batch(Map.of(), Map.of(), Map.of(), Set.of());
+    return new Batch(Map.of(), Map.of(), Map.of(), Set.of(), true);
   }
 
   /**
@@ -83,12 +84,15 @@ public final class Batch {
    * @param checkpoints the checkpoint of every assigned partition
    * @param mirrored the partitions that have been mirrored from another Kafka cluster, and whose
    *     checkpoint was committed in that other cluster
+   * @param checksAll whether to check the checkpoints of the partitions without records too
    */
   public Batch(
       Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> polled,
       Map<TopicPartition, Long> positions,
       Map<TopicPartition, Long> checkpoints,
-      Set<TopicPartition> mirrored) {
+      Set<TopicPartition> mirrored,
+      boolean checksAll) {
+    this.checksAll = checksAll;
     mirrored.forEach(each -> mirroredCheckpoints.put(each, checkpoints.getOrDefault(each, 0L)));
     this.positions = Map.copyOf(positions);
     this.checkpoints = new HashMap<>(checkpoints);
@@ -112,14 +116,21 @@ public final class Batch {
     return ranges;
   }
 
+  /** The partitions that were assigned at the time of the poll. */
+  public Set<TopicPartition> assigned() {
+    return checkpoints.keySet();
+  }
+
   /**
-   * Returns the offset range of the batch's records for every assigned partition. A partition
-   * without records has an empty range.
+   * Returns the offset range of the batch's records in each partition whose checkpoint this batch
+   * has to check. A partition without records has an empty range.
    */
-  public Map<TopicPartition, Range> assignedRanges() {
-    Map<TopicPartition, Range> all = new HashMap<>(ranges);
-    checkpoints.keySet().forEach(partition -> all.putIfAbsent(partition, new Range(0, 0)));
-    return all;
+  public Map<TopicPartition, Range> checkedRanges() {
+    Map<TopicPartition, Range> checked = new HashMap<>(ranges);
+    if (checksAll) {
+      assigned().forEach(partition -> checked.putIfAbsent(partition, new Range(0, 0)));
+    }
+    return checked;
   }
 
   /** The partition's checkpoint, which its {@code finished_to} is known to have reached. */

@@ -83,8 +83,10 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
       FROM unnest(?::text[], ?::int4[], ?::int8[]) AS marked (topic, partition, started_to)
       WHERE known.consumer = ? AND known.topic = marked.topic AND known.partition = marked.partition""";
 
+  // Runs for each record of parallel keys. PostgreSQL scans a small table without its index, so the
+  // cheapest condition comes first, and the scan ends at the row.
   private static final String AT_CHECKPOINT =
-      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND finished_to >= ?";
+      "SELECT 1 FROM inbox_progress WHERE partition = ? AND consumer = ? AND topic = ? AND finished_to >= ? LIMIT 1";
 
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
@@ -139,7 +141,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
 
   @Override
   public boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException {
-    return sql.exists(AT_CHECKPOINT, rows.key(partition), checkpoint);
+    return sql.exists(
+        AT_CHECKPOINT, partition.partition(), rows.consumer(), partition.topic(), checkpoint);
   }
 
   @Override

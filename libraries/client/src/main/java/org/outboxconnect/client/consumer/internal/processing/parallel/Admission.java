@@ -54,7 +54,7 @@ final class Admission {
    * @throws Restored if the database has lost transactions
    */
   void admit(Batch batch, Map<TopicPartition, Standing> open) {
-    Set<TopicPartition> assigned = batch.assignedRanges().keySet();
+    Set<TopicPartition> assigned = batch.assigned();
     lanes.change(partitions -> partitions.beginLookup(assigned.size()));
     histories.keySet().retainAll(open.keySet());
     List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
@@ -119,7 +119,7 @@ final class Admission {
   private Begun begin(
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
-    Map<TopicPartition, Range> ranges = batch.assignedRanges();
+    Map<TopicPartition, Range> ranges = batch.checkedRanges();
     // Adjust the ranges for the detection of a crash, as described above.
     ranges.replaceAll(
         (partition, range) ->

@@ -196,6 +196,14 @@ final class OpenPartitions<R> {
         .toList();
   }
 
+  /** Returns those of the {@link #passes} without which their partitions cannot continue. */
+  List<Pass<R>> awaitedPasses() {
+    return windows.values().stream()
+        .filter(PartitionWindow::waitsForPass)
+        .map(PartitionWindow::nextPass)
+        .toList();
+  }
+
   /** Notes that {@code inbox_progress} has durably passed these records. */
   void passed(Pass<R> pass) {
     resize(pass.window(), () -> pass.window().pass(pass.count()));

@@ -81,11 +81,10 @@ public final class ParallelProcessor implements Processor {
 
   @Override
   public void process(Batch batch) {
-    passDueAt = System.nanoTime() + PASS_INTERVAL.toNanos();
     try {
       requireNoFailure();
       lanes.stopWaitingForOverdueSuspect(database);
-      boolean hasPassed = pass(lanes.ask(OpenPartitions::passes));
+      boolean hasPassed = pass(duePasses());
       if (!hasPassed || !batch.records().isEmpty() || System.nanoTime() - checkDueAt >= 0) {
         checkDueAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
         Map<TopicPartition, Standing> open = lanes.ask(OpenPartitions::standings);
@@ -97,6 +96,15 @@ public final class ParallelProcessor implements Processor {
     } finally {
       report(batch, lanes.ask(OpenPartitions::standings));
     }
+  }
+
+  /** Returns all passes once in each interval, and otherwise those for which a partition waits. */
+  private List<Pass<Pending>> duePasses() {
+    if (System.nanoTime() - passDueAt < 0) {
+      return lanes.ask(OpenPartitions::awaitedPasses);
+    }
+    passDueAt = System.nanoTime() + PASS_INTERVAL.toNanos();
+    return lanes.ask(OpenPartitions::passes);
   }
 
   private void requireNoFailure() {

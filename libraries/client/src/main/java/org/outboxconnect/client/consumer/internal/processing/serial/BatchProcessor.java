@@ -91,13 +91,13 @@ public final class BatchProcessor implements Processor {
     List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
     Begun begun =
         database.query(
-            tables -> Begun.begin(settings, tables, batch, batch.assignedRanges(), records));
+            tables -> Begun.begin(settings, tables, batch, batch.checkedRanges(), records));
     if (!records.isEmpty()) {
       processRecords(begun);
     }
     if (begun.anyParked() && retries.isDue()) {
       batch.awaitRelease();
-      retries.run(batch.assignedRanges().keySet());
+      retries.run(batch.assigned());
     }
   }
 
