@@ -228,6 +228,9 @@ public final class RecoverCommand extends Subcommand {
       List<String> left = new ArrayList<>(applied ? diagnosis.standbys() : diagnosis.standbys);
       left.addAll(
           Snapshot.describe(status, Set.of(Condition.NEEDS_REPAIR, Condition.POSSIBLE_GAP)));
+      if (status.waitsForTopic()) {
+        left.addAll(Snapshot.describe(status, Set.of(Condition.PUBLISH_ERRORS)));
+      }
       left.forEach(context.output()::error);
       if (left.isEmpty()) {
         context.output().message(table + (applied ? " now" : "") + " has a working slot.");

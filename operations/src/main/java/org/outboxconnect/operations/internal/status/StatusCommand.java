@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.diagnosis.internal.rules.SingleSampleRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -147,8 +148,14 @@ public final class StatusCommand extends Subcommand {
     Predicate<OutboxSample> isShown =
         outbox -> !selected.isGiven() || outboxes.get(0).name().equals(outbox.name());
     findings.addAll(0, snapshot.findings(isShown));
-    List<String> lines = lines(findings).map(output::advice).toList();
     List<OutboxSample> shown = snapshot.sample().outboxes().stream().filter(isShown).toList();
+    if (selected.isGiven() && shown.isEmpty()) {
+      // The poll omits an unused outbox, and on other stores one that is named with its schema.
+      OutboxAdmin named = outboxes.get(0);
+      SingleSampleRules.of(named.status(), limits())
+          .forEach(found -> findings.add(Snapshot.render(named.name(), found)));
+    }
+    List<String> lines = lines(findings).map(output::advice).toList();
     boolean hasSlots = shown.stream().anyMatch(outbox -> !outbox.slots().isEmpty());
     new StatusTables(context, cluster, snapshot.sample()).print(shown, outboxes);
     output.field("findings", lines);
@@ -166,7 +173,7 @@ public final class StatusCommand extends Subcommand {
                 ? " Connect was not asked: the instances include its tasks."
                 : hasSlots ? " Add --connect to check the connectors too." : "";
         output.message(
-            shown.isEmpty()
+            shown.isEmpty() && outboxes.isEmpty()
                 ? "No dead letters."
                 : "Nothing needs attention." + (cluster.isRead() ? "" : unasked));
       }

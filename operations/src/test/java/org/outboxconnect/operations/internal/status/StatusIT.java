@@ -56,6 +56,15 @@ class StatusIT {
   }
 
   @Test
+  void should_fail_for_a_named_outbox_that_has_never_had_a_relay() throws Exception {
+    db.installSchema();
+    db.run("SELECT outbox_create('public', 'orders')");
+
+    assertThat(db.ctl().withoutConnect().run("status", "--outbox=orders").exits(1).out())
+        .contains("public.orders: ", "(no-relay)");
+  }
+
+  @Test
   void should_name_the_upgrade_when_the_inbox_is_too_old() throws Exception {
     for (SchemaScripts.Script script : SchemaScripts.INBOX.scripts().subList(0, 9)) {
       db.run(script.text());

@@ -54,6 +54,7 @@ class ParkedIT {
         .doesNotContain(waiting);
     owner().run("parked", "discard", "--all", "-y").exits(0);
     assertThat(owner().run("status").exits(1).out()).contains(waiting);
+    assertThat(db.ctl().withoutConnect().run("recover", "-y").exits(1).err()).contains(waiting);
     owner().run("parked", "discard", waiting, "-y").exits(0);
 
     assertThat(db.texts("SELECT count(*) FROM outbox_held")).containsExactly("0");

@@ -8,6 +8,7 @@ import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Diagnoses a slot from one sample, which is the data of a single poll of the server. The monitor's
@@ -27,6 +28,13 @@ public final class SingleSampleRules {
             .toList();
   }
 
+  /** Returns the alerts that the status of one outbox justifies without a poll. */
+  public static List<Diagnosis> of(RelayStatus status, Thresholds limits) {
+    return status.isSetUp()
+        ? OutboxRules.of(status, limits).diagnoses().stream().filter(Diagnosis::alerts).toList()
+        : List.of(neverRelayed());
+  }
+
   /**
    * Reports an installation in which no outbox has ever had a relay. The monitor waits for late
    * events instead, because it may start before the relay.
@@ -35,11 +43,14 @@ public final class SingleSampleRules {
     boolean hasRelay =
         sample.outboxes().stream()
             .anyMatch(outbox -> outbox.status() != null && outbox.status().isSetUp());
+    return neverRelayed().when(!hasRelay && sample.discovery().outboxes().value().orElse(0) > 0);
+  }
+
+  private static Diagnosis neverRelayed() {
     return Diagnosis.of(
-            Condition.NO_RELAY,
-            "Events are not being published: no relay has registered, and no publication has an outbox",
-            "Run `outboxctl install --connect URL`. If an installation has failed half-way, repeat its command instead, with all its options")
-        .when(!hasRelay && sample.discovery().outboxes().value().orElse(0) > 0);
+        Condition.NO_RELAY,
+        "Events are not being published: no relay has registered, and no publication has an outbox",
+        "Run `outboxctl install --connect URL`. If an installation has failed half-way, repeat its command instead, with all its options");
   }
 
   /**
