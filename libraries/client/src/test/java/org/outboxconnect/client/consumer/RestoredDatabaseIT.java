@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.stack.process.Wait;
 
 /** The consumer's database returns to an older state while the group's offsets stay ahead. */
 @Tag("extended")
@@ -126,6 +128,40 @@ class RestoredDatabaseIT {
     scene.awaitCommitted(5);
     assertThat(armed).isFalse();
     assertThat(scene.effects()).containsExactly("0", "1", "2", "3", "4");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_reapply_the_loss_of_an_idle_partition_while_another_is_busy(boolean isParallel)
+      throws SQLException {
+    try (Scene two = new Scene(stack, 2)) {
+      UUID id = UUID.randomUUID();
+      two.send(1, "idle", "once", Map.of("id", id.toString()));
+      two.flush();
+      two.start(isParallel ? two.builder().parallelKeys(4) : two.builder());
+      two.awaitCommitted(1);
+      keepBusyUntil(two, () -> two.effectsOf("busy").size() > 10);
+
+      stack.execute(
+          """
+          DELETE FROM effect WHERE message_id = '%1$s'; DELETE FROM inbox WHERE message_id = '%1$s';
+          UPDATE inbox_progress SET finished_to = 0, started_to = 0 WHERE consumer = '%2$s' AND partition = 1
+          """
+              .formatted(id, two.name()));
+
+      keepBusyUntil(two, () -> two.effectsOf("idle").equals(List.of("once")));
+    }
+  }
+
+  private static void keepBusyUntil(Scene scene, BooleanSupplier condition) {
+    Wait.require(
+        "the effects beside a busy partition",
+        Scene.PATIENCE,
+        () -> {
+          scene.send(0, "busy", "next", Map.of("id", UUID.randomUUID().toString()));
+          scene.flush();
+          return condition.getAsBoolean();
+        });
   }
 
   private void consumeAndRestore(int inBackup) throws SQLException {

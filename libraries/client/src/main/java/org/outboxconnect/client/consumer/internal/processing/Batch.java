@@ -116,6 +116,11 @@ public final class Batch {
     return ranges;
   }
 
+  /** Whether {@link #checkedRanges} includes the partitions without records. */
+  public boolean checksAll() {
+    return checksAll;
+  }
+
   /** The partitions that were assigned at the time of the poll. */
   public Set<TopicPartition> assigned() {
     return checkpoints.keySet();

@@ -86,7 +86,9 @@ public final class ParallelProcessor implements Processor {
       lanes.stopWaitingForOverdueSuspect(database);
       boolean hasPassed = pass(duePasses());
       if (!hasPassed || !batch.records().isEmpty() || System.nanoTime() - checkDueAt >= 0) {
-        checkDueAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
+        if (batch.checksAll()) {
+          checkDueAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
+        }
         Map<TopicPartition, Standing> open = lanes.ask(OpenPartitions::standings);
         report(batch, open);
         admission.admit(batch, open);
