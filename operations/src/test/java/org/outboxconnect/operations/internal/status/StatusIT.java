@@ -58,7 +58,10 @@ class StatusIT {
   @Test
   void should_fail_for_a_named_outbox_that_has_never_had_a_relay() throws Exception {
     db.installSchema();
-    db.run("SELECT outbox_create('public', 'orders')");
+    db.run(
+        "SELECT outbox_create('public', 'orders')",
+        "SET outbox.table_name = 'orders'",
+        SchemaScripts.ADMIN.scripts().get(0).text());
 
     assertThat(db.ctl().withoutConnect().run("status", "--outbox=orders").exits(1).out())
         .contains("public.orders: ", "(no-relay)");
