@@ -37,20 +37,23 @@ final class OutboxctlOutput {
   private final Map<String, List<String>> tables = new LinkedHashMap<>();
 
   /** Records what the release prints. */
-  OutboxctlOutput(Release release, Event parked, Event quarantined, Event deadLetter)
+  OutboxctlOutput(
+      Release release, String connector, Event parked, Event quarantined, Event deadLetter)
       throws Exception {
     released = new Outboxctl(release.outboxctlJar(), Worker.released(release).environment());
-    recordProducerCommands(parked, quarantined);
+    recordProducerCommands(connector, parked, quarantined);
     recordConsumerCommands(deadLetter);
     recordFileCommands(release, Servers.FOLDER.folder("outboxctl-output"));
   }
 
-  private void recordProducerCommands(Event parked, Event quarantined) throws Exception {
+  private void recordProducerCommands(String connector, Event parked, Event quarantined)
+      throws Exception {
     recordWithTable("outboxes[].relay", "status");
     record("findings[].", "doctor");
     record("outbox", "install --yes --outbox outbox");
     record("test_event.id", "install --yes --outbox outbox --test-event");
-    record("findings", "recover --dry-run --outbox outbox");
+    // The changelog says that recover now exits with 1 unless it can identify the connector.
+    record("findings", "recover --dry-run --outbox outbox --connector " + connector);
     record("results[].rows", "cleanup --yes");
     recordWithTable("totals[].", "audit --outbox mail_events");
     record(

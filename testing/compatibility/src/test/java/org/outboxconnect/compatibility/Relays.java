@@ -202,4 +202,9 @@ final class Relays {
   private static ConnectorFile listingTable(Outbox outbox, ConnectorFile file) {
     return file.with("table.include.list", outbox.schema + "\\." + outbox.table);
   }
+
+  /** The name under which a connector of this run is registered. */
+  String nameOf(String connector) {
+    return prefix + connector;
+  }
 }

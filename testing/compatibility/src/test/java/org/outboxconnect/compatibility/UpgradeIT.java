@@ -115,7 +115,13 @@ abstract class UpgradeIT {
     Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
     consume(pipeline.releasedClient, deliveredByRelease);
     if (release == Release.LATEST) {
-      output = new OutboxctlOutput(release, parked.get(0), quarantined, deadLetters.get(0));
+      output =
+          new OutboxctlOutput(
+              release,
+              pipeline.relays.nameOf("outbox"),
+              parked.get(0),
+              quarantined,
+              deadLetters.get(0));
     }
     if (hasSafetyCopies()) {
       databases.copyEveryEvent(Outbox.CUSTOM);
