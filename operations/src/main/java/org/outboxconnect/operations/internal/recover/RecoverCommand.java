@@ -108,6 +108,7 @@ public final class RecoverCommand extends Subcommand {
       return ExitCode.FINDINGS;
     }
     List<Diagnosis> diagnoses = diagnose(context);
+    requireNamedConnector(context, diagnoses);
     PublicationChange replacement = new PublicationChange(context, diagnoses, publication);
     for (Diagnosis diagnosis : diagnoses) {
       checkConnectors(context, diagnosis);
@@ -183,6 +184,21 @@ public final class RecoverCommand extends Subcommand {
       context.output().message("No outbox uses a slot. outboxctl install sets up CDC.");
     }
     return diagnoses;
+  }
+
+  /** Refuses a {@code --connector} that reads none of the outboxes, instead of ignoring it. */
+  private static void requireNamedConnector(Context context, List<Diagnosis> diagnoses) {
+    String name = context.connectorName().orElse(null);
+    if (name != null
+        && context.hasConnect()
+        && !diagnoses.isEmpty()
+        && diagnoses.stream()
+            .flatMap(each -> each.readers.confirmed().stream())
+            .noneMatch(each -> each.hasName(name))) {
+      throw CommandException.usage(
+          "Connector [%s] does not exist, or reads no slot of these outboxes".formatted(name),
+          "check --connector, --connect and --url");
+    }
   }
 
   private void checkConnectors(Context context, Diagnosis diagnosis) {

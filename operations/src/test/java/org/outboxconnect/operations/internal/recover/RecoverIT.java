@@ -178,6 +178,7 @@ class RecoverIT {
     shop.stopConnector();
 
     assertThat(recover().exits(1).err()).contains("do not show whether", "--connector");
+    assertThat(recover("--connector", "another").exits(2).err()).contains("[another]");
     assertThat(shop.rest().status(shop.name()).state()).isEqualTo("STOPPED");
 
     recover("--connector", shop.name()).exits(0);

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
+import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
@@ -61,6 +62,7 @@ public final class SingleSampleRules {
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
+    boolean isOneTable = sample.outboxesOf(slot.name()).stream().allMatch(OutboxSample::isOneTable);
     boolean mayBeLate =
         sample.outboxesOf(slot.name()).stream()
             .filter(outbox -> outbox.status() == null || !outbox.status().hasSlotProblem())
@@ -69,7 +71,11 @@ public final class SingleSampleRules {
     return Diagnosis.of(
             Condition.NO_CONSUMER,
             "Events are not being published: no connector is reading the slot",
-            "Start or resume the connector, or create it with `outboxctl install --connect URL`. If its task has failed, fix the cause in its trace, and restart it")
+            "Start or resume the connector, or create it %s. If its task has failed, fix the cause in its trace, and restart it"
+                .formatted(
+                    isOneTable
+                        ? "as docs/guides/one-table.md describes"
+                        : "with `outboxctl install --connect URL`"))
         .when(!slot.use().active() && mayBeLate);
   }
 

@@ -181,7 +181,9 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       throw new StoreAdminException(
           StoreAdminException.Kind.INPUT,
           "[%s] is not a registered outbox".formatted(name),
-          "use one of " + registered);
+          registered.isEmpty()
+              ? "omit --outbox in the one-table setup"
+              : "use one of " + registered);
     }
     return new PostgresOutboxAdmin(database, requireNonNullElse(table, name));
   }
