@@ -92,9 +92,12 @@ class RecreatedTopicIT {
             .handler(
                 (connection, message) -> {
                   handle(connection, message);
-                  recreated.get();
+                  // Wait in the last call, because a rebalance ends a batch between two calls.
+                  if ("a2".equals(message.value())) {
+                    recreated.get();
+                  }
                 }));
-    Wait.require("the handler", Scene.PATIENCE, () -> !handled.isEmpty());
+    Wait.require("the handler", Scene.PATIENCE, () -> handled.contains("a2"));
 
     recreate(scene.topic());
     send("b1", "b2", "b3");

@@ -159,7 +159,7 @@ class InstallDatabaseIT {
     shop.run("SELECT pg_drop_replication_slot('outbox')");
 
     for (int run = 0; run < 2; run++) {
-      assertThat(ctl("install").exits(0).err()).contains("may have lost");
+      assertThat(ctl("install").exits(0).err()).contains("may have been lost");
     }
 
     assertThat(shop.texts(HEALTHY)).containsExactly("t");

@@ -77,7 +77,7 @@ class InterruptedUpgradeIT {
 
     interrupt(() -> install().code());
 
-    assertThat(install().exits(0).err()).contains("may have lost");
+    assertThat(install().exits(0).err()).contains("may have been lost");
     assertThat(shop.texts("SELECT outbox_relay_obstacle() IS NULL")).containsExactly("t");
   }
 

@@ -44,7 +44,8 @@ class UpgradeIT {
 
     shop.ctl().abortBeforeStep(step, "install", "--yes");
     shop.write(4, 5);
-    assertThat(shop.ctl().run("install", "--yes").exits(0).text()).doesNotContain("may have lost");
+    assertThat(shop.ctl().run("install", "--yes").exits(0).text())
+        .doesNotContain("may have been lost");
 
     shop.write(6, 6);
     assertThat(shop.delivered(6)).containsExactly("1", "2", "3", "4", "5", "6");

@@ -159,7 +159,8 @@ class HarmlessSpillIT {
               "--above=16MB --wait=4s",
               () -> {
                 run("INSERT INTO ballast SELECT repeat('x', 1000) FROM generate_series(1, 100)");
-                confirm(stream, number("SELECT confirmed_flush_lsn - '0/0'" + OWN) + 1_000);
+                String confirmed = "SELECT coalesce(max(confirmed_flush_lsn - '0/0'), 0)" + OWN;
+                confirm(stream, number(confirmed) + 1_000);
               });
 
       assertThat(outcome(result)).isEqualTo("dropped");
