@@ -203,7 +203,9 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       assertThat(findings.toString()).contains(name);
       String others =
           String.join(",", findings.findValuesAsText("rule")).replace(parkedRule(), name);
-      assertThat(run(0, "doctor --ignore relay-delayed,key-converter,parked," + others).text)
+      // The relay reports its delay and its errors a moment after it has parked the events.
+      String ignored = "relay-delayed,publish-errors,key-converter,parked," + others;
+      assertThat(run(0, "doctor --ignore " + ignored).text)
           .contains("--ignore [parked] has no effect")
           .containsOnlyOnce("has no effect");
     }
