@@ -79,6 +79,7 @@ DECLARE
   wait_began   timestamptz;
 
   target       regclass;
+  unlogged     regclass;
   extends_gap  boolean;
   has_rows     boolean;
   is_last      boolean;
@@ -187,6 +188,7 @@ BEGIN
         USING HINT = 'Name its publication with the setting outbox.publication_name, even if that is outbox.';
     END IF;
     FOR outbox IN SELECT oid::regclass AS name, * FROM pg_class WHERE oid = ANY (outboxes) LOOP
+      SELECT oid INTO unlogged FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u' AND pg_partition_root(oid) = outbox.oid;
       IF EXISTS (SELECT FROM pg_proc WHERE pronamespace = outbox.relnamespace AND proname = outbox.relname || '_append')
         AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox.oid AND attname = 'position' AND attidentity <> '')
         OR EXISTS (SELECT FROM pg_trigger WHERE tgrelid = outbox.oid AND tgname = 'outbox_forward')
@@ -199,6 +201,9 @@ BEGIN
       THEN
         RAISE EXCEPTION '% is not a logged table with the columns of an outbox.', outbox.name
           USING HINT = 'Define it as in schema/one-table/outbox.sql.';
+      ELSIF unlogged IS NOT NULL THEN
+        RAISE EXCEPTION 'Table % has the unlogged partition %, whose events no slot carries.', outbox.name, unlogged
+          USING HINT = format('Run ALTER TABLE %s SET LOGGED.', unlogged);
       ELSIF NOT pg_has_role(outbox.relowner, 'USAGE') OR NOT has_schema_privilege(outbox.relnamespace, 'USAGE') THEN
         RAISE EXCEPTION 'Role % does not own table %, or cannot use its schema.', current_user, outbox.name
           USING ERRCODE = 'insufficient_privilege', HINT = format('Run the repair as a member of %s.', outbox.relowner::regrole);
@@ -298,6 +303,15 @@ BEGIN
       RAISE NOTICE 'Creating slot %. This waits for the open write transactions of the whole server.', slot;
       EXECUTE format('SELECT pg_create_logical_replication_slot($1, ''pgoutput''%s)',
         CASE WHEN version >= 170000 THEN ', failover => true' END) USING slot::name;
+      IF is_replacing THEN
+        -- Write a heartbeat. The connector ends its own possible gap at the slot's first change, so that
+        -- gap then lies within the one that this repair notes, and one acknowledgement covers both.
+        BEGIN
+          PERFORM pg_logical_emit_message(true, 'outbox-heartbeat', '');
+        EXCEPTION WHEN insufficient_privilege THEN
+          NULL; -- The gap then ends at the connector's own first heartbeat.
+        END;
+      END IF;
       is_proven := true;
       has_changed := true;
 

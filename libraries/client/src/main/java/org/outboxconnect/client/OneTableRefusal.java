@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.client.internal.jdbc.Call;
 import org.outboxconnect.client.internal.jdbc.OneTableSql;
+import org.outboxconnect.client.internal.jdbc.SlotCheck;
 import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 
@@ -47,6 +48,13 @@ final class OneTableRefusal {
               "a trigger, rule or row-level security policy of %s has skipped, changed or kept a row"
                   .formatted(name),
               "drop the trigger or rule, or add policies that let this role select and delete the rows that it inserts; to keep rows, use OutboxMode.RETAINED"),
+          refusal.bare());
+    }
+    if (refusal.is(OneTableSql.REFUSED, SlotCheck.UNLOGGED)) {
+      return new OutboxException(
+          refusal.message(
+              name + " has an unlogged partition, whose events no slot would carry",
+              "run ALTER TABLE … SET LOGGED for that partition, which `outboxctl status` names"),
           refusal.bare());
     }
     if (refusal.is("42703", "published_at") && !refusal.isInFunction()) {

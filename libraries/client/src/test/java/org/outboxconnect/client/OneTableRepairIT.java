@@ -409,6 +409,43 @@ class OneTableRepairIT {
   }
 
   @Test
+  void should_refuse_to_write_while_a_partition_is_unlogged() throws Exception {
+    run(
+        """
+        ALTER TABLE outbox RENAME TO template;
+        CREATE TABLE outbox (LIKE template INCLUDING ALL) PARTITION BY HASH (id);
+        DROP TABLE template;
+        CREATE TABLE even PARTITION OF outbox FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+        CREATE TABLE odd PARTITION OF outbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) PARTITION BY HASH (id);
+        CREATE TABLE "Odd rows" PARTITION OF odd FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+        GRANT INSERT, DELETE, SELECT (id) ON outbox TO my_service;
+        ALTER PUBLICATION outbox SET (publish_via_partition_root = true)""");
+    repair();
+    write(writer, 0, 40);
+    assertThat(stayed()).isZero();
+    assertThat(relayedTypes()).isEqualTo(numbers(40));
+
+    OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
+    try (Connection earlier = connect("my_service")) {
+      earlier.setAutoCommit(false);
+      TestDatabase.execute(earlier, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      run("ALTER TABLE \"Odd rows\" SET UNLOGGED");
+
+      assertThatThrownBy(() -> writer.append(earlier, anEvent().build()))
+          .isInstanceOf(OutboxException.class)
+          .hasMessageContainingAll("unlogged partition", "SET LOGGED");
+    }
+    assertThatThrownBy(() -> write(retaining, 0, 2)).hasMessageContaining("unlogged partition");
+    assertThatThrownBy(this::repair).hasMessageContaining("ALTER TABLE \"Odd rows\" SET LOGGED");
+    run("ALTER TABLE \"Odd rows\" SET LOGGED");
+    write(writer, 0, 40);
+    assertThat(relayedTypes()).isEqualTo(numbers(40));
+
+    run(DROP_SLOT, "ALTER TABLE even SET UNLOGGED");
+    assertThatThrownBy(() -> write(writer, 0, 2)).hasMessageContaining("unlogged partition");
+  }
+
+  @Test
   void should_serve_a_second_service_without_touching_the_first() throws Exception {
     String billing = "SET search_path = billing; SET outbox.publication_name = 'billing'";
     String repair = OneTableDatabase.file("repair.sql");

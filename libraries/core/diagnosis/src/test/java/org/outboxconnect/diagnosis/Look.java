@@ -69,7 +69,7 @@ public final class Look {
   public OutboxMode mode = OutboxMode.TRANSIENT;
   public long inserted;
   public WaitingRows waiting = WaitingRows.NONE;
-  public Publication publication = new Publication("outbox", true, true, true, GapNotes.NONE);
+  public Publication publication = new Publication("outbox", true, true, true, null, GapNotes.NONE);
   public ConnectSample connector;
   public RelayStatus relay;
   public Duration checkpointAge = Duration.ofMinutes(1);

@@ -303,7 +303,9 @@ class OneTableTest {
         "public",
         "outbox",
         new OutboxStatistics(0, 0, look.inserted, 0),
-        publications.stream().map(name -> new Publication(name, true, true, true, notes)).toList(),
+        publications.stream()
+            .map(name -> new Publication(name, true, true, true, null, notes))
+            .toList(),
         Set.copyOf(publications),
         !publications.isEmpty(),
         Reading.known(WaitingRows.NONE));

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -144,6 +145,11 @@ class OneTableFaultsIT {
     promote(standby, false);
 
     assertRepairBesideWriters("slot [outbox] does not exist");
+
+    String notes = "SELECT obj_description(oid, 'pg_publication') FROM pg_publication";
+    assertThat(setup.awaitGap().until())
+        .as("the connector's gap, which an acknowledgement of the repair's gap must cover")
+        .isBeforeOrEqualTo(GapNotes.of(setup.query(notes).get(0)).replacedSlotAt());
   }
 
   @ParameterizedTest

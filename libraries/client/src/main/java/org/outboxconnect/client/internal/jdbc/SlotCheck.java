@@ -19,6 +19,25 @@ public final class SlotCheck {
   /** Accepts any publication of the table that has a slot of the same name. */
   public static final SlotCheck SAME_NAME = new SlotCheck("pubname", "true", "");
 
+  /** The error message for a table with a partition whose rows are not in the WAL. */
+  public static final String UNLOGGED =
+      "the outbox table has an unlogged partition, whose events no slot would carry";
+
+  /**
+   * Raises {@link #UNLOGGED} as {@link OneTableSql} describes, or is true. Keeping the rows would
+   * not help, because a crash empties such a partition. The planner removes the check for a table
+   * that is not partitioned. It avoids {@code pg_partition_tree}, which would lock every partition.
+   */
+  private static final String REQUIRE_LOGGED =
+      """
+      CASE WHEN pg_catalog.pg_partition_root(%1$s::regclass) IS NOT NULL AND EXISTS (
+        WITH RECURSIVE part (relid) AS (
+          SELECT %1$s::regclass::oid UNION ALL
+          SELECT pg_catalog.unnest(ARRAY(SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = part.relid)) FROM part)
+        SELECT FROM part WHERE NOT pg_catalog.pg_relation_is_publishable(part.relid) AND pg_catalog.pg_relation_filenode(part.relid) IS NOT NULL
+          AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = %1$s::regclass AND tgname = 'outbox_forward'))
+      THEN '%2$s' ELSE 'true' END::boolean""";
+
   /**
    * The entries of the publications that list the table by name. PostgreSQL 14 has no column {@code
    * prqual}, and then resolves that name in the outer query.
@@ -127,11 +146,16 @@ public final class SlotCheck {
    */
   String isCarried(TableName table) {
     return """
-        EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()
+        CASE WHEN %s THEN EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()
           WHERE wal_status <> 'lost' AND confirmed_flush_lsn IS NOT NULL AND %s AND slot_name = ANY (ARRAY(
             SELECT %s::name FROM pg_catalog.pg_publication WHERE xmax = 0 AND pubinsert AND %s AND oid = ANY (ARRAY(
-              SELECT prpubid FROM %s WHERE entry.xmax = 0 AND has_all_rows)))))"""
-        .formatted(IS_OURS, slot, isThePublication, ENTRIES.formatted(table.literal()));
+              SELECT prpubid FROM %s WHERE entry.xmax = 0 AND has_all_rows))))) END"""
+        .formatted(
+            REQUIRE_LOGGED.formatted(table.literal(), UNLOGGED),
+            IS_OURS,
+            slot,
+            isThePublication,
+            ENTRIES.formatted(table.literal()));
   }
 
   /** Returns an expression for the name of the {@link State}, after the quick check has failed. */

@@ -84,7 +84,13 @@ record OutboxTable(String schema, String table) {
       """;
 
   private static final String PUBLICATIONS =
-      "SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s AS has_table FROM pg_catalog.pg_publication AS p";
+      """
+      SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s AS has_table,
+        (SELECT min((pg_catalog.pg_identify_object('pg_catalog.pg_class'::regclass, part.oid, 0)).identity)
+         FROM root JOIN pg_catalog.pg_class AS part ON pg_catalog.pg_partition_root(part.oid) = root.oid
+         WHERE part.relkind = 'r' AND part.relpersistence = 'u' AND pg_catalog.pg_partition_root(root.oid) IS NOT NULL) AS unlogged
+      FROM pg_catalog.pg_publication AS p
+      """;
 
   /**
    * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that
@@ -150,6 +156,7 @@ record OutboxTable(String schema, String table) {
                 true,
                 row.flag("pubinsert"),
                 row.flag("has_table"),
+                row.textOrNull("unlogged"),
                 GapNotes.of(row.textOrNull("comment"))),
         schema,
         table);

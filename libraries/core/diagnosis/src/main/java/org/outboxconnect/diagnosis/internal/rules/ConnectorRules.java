@@ -71,7 +71,7 @@ public final class ConnectorRules {
     } else {
       create =
           commands.install(
-              "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --topic-pattern, --preset and --set: ",
+              "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --db-password-ref, --topic-pattern, --preset and --set: ",
               outbox,
               name,
               worker);

@@ -197,7 +197,11 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
   private List<Action> repairs() {
     List<OutboxSample> unpublished =
         outboxes.stream().filter(each -> SlotRules.publicationFault(each).isPresent()).toList();
-    return (unpublished.isEmpty() ? outboxes : unpublished).stream().map(this::repair).toList();
+    return (unpublished.isEmpty() ? outboxes : unpublished)
+        .stream()
+            .flatMap(
+                each -> Stream.concat(SlotRules.makeLogged(each).stream(), Stream.of(repair(each))))
+            .toList();
   }
 
   private Action.Command command(String before, OutboxSample outbox) {

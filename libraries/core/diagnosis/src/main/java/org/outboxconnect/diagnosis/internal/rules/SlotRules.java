@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
@@ -126,17 +127,20 @@ final class SlotRules {
 
   static Optional<Judgement> publication(Situation now) {
     return now.outboxes().stream()
-        .flatMap(outbox -> publicationFault(outbox).stream())
-        .findFirst()
-        .flatMap(fault -> wrongPublication(now, fault));
+        .flatMap(outbox -> wrongPublication(now, outbox).stream())
+        .findFirst();
   }
 
-  private static Optional<Judgement> wrongPublication(Situation now, String fault) {
-    if (now.keepsRows()) {
+  private static Optional<Judgement> wrongPublication(Situation now, OutboxSample outbox) {
+    String fault = publicationFault(outbox).orElse(null);
+    if (fault == null) {
+      return Optional.empty();
+    } else if (now.keepsRows()) {
       return now.draft(Condition.PUBLICATION_WRONG, Severity.WARNING)
           .because(readsTable(now.commands()), fault)
           .doing(
-              now.commands().repair("Repair the publication with ", now.status()),
+              makeLogged(outbox)
+                  .orElse(now.commands().repair("Repair the publication with ", now.status())),
               text("Do that soon, because the slot retains WAL meanwhile"),
               text("Find the migration or script that changed the publication, and correct it"));
     }
@@ -176,19 +180,38 @@ final class SlotRules {
     return outbox
         .publication()
         .value()
-        .filter(found -> !found.exists() || !found.hasTable() || !found.inserts())
-        .map(
+        .flatMap(
             found ->
-                "publication [%s] %s (%s.%s)"
-                    .formatted(
-                        found.name(),
-                        !found.exists()
-                            ? "does not exist"
-                            : found.hasTable()
-                                ? "does not publish inserts"
-                                : "does not contain the outbox",
-                        watch.schema(),
-                        watch.table()));
+                fault(found)
+                    .map(
+                        fault ->
+                            "publication [%s] %s (%s.%s)"
+                                .formatted(found.name(), fault, watch.schema(), watch.table())));
+  }
+
+  /** Returns the step that repairs an unlogged partition, if the outbox has one. */
+  static Optional<Action> makeLogged(OutboxSample outbox) {
+    return outbox
+        .publication()
+        .value()
+        .map(Publication::unloggedPartition)
+        .map(
+            name ->
+                new Action.Sql(
+                    "Make the partition logged, which locks it while it is rewritten: ",
+                    "ALTER TABLE %s SET LOGGED".formatted(name)));
+  }
+
+  private static Optional<String> fault(Publication found) {
+    if (!found.exists()) {
+      return Optional.of("does not exist");
+    } else if (!found.hasTable()) {
+      return Optional.of("does not contain the outbox");
+    } else if (!found.inserts()) {
+      return Optional.of("does not publish inserts");
+    }
+    return Optional.ofNullable(found.unloggedPartition())
+        .map("lacks the rows of the unlogged partition "::concat);
   }
 
   /**

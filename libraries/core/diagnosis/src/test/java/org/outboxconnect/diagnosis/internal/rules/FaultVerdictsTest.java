@@ -138,9 +138,9 @@ class FaultVerdictsTest {
   void should_be_critical_at_once_when_the_publication_is_wrong() {
     for (Publication wrong :
         List.of(
-            new Publication("outbox", false, false, false, GapNotes.NONE),
-            new Publication("outbox", true, true, false, GapNotes.NONE),
-            new Publication("outbox", true, false, true, GapNotes.NONE))) {
+            new Publication("outbox", false, false, false, null, GapNotes.NONE),
+            new Publication("outbox", true, true, false, null, GapNotes.NONE),
+            new Publication("outbox", true, false, true, null, GapNotes.NONE))) {
       assertThat(scene.next(look -> look.publication = wrong))
           .matches(says(Verdict.PUBLICATION_WRONG, CRITICAL));
     }

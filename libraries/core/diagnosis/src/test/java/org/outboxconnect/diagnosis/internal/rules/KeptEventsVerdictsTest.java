@@ -55,7 +55,7 @@ class KeptEventsVerdictsTest {
   @Test
   void should_not_miss_a_connector_that_delivers_from_the_table() {
     scene.look.relay = status(true, "publication_missing", Duration.ZERO);
-    scene.look.publication = new Publication("outbox", false, false, false, GapNotes.NONE);
+    scene.look.publication = new Publication("outbox", false, false, false, null, GapNotes.NONE);
 
     SlotAssessment bypassed = scene.run(LONG, Scene.NOBODY);
 

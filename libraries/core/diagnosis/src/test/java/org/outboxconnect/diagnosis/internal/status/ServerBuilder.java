@@ -121,7 +121,7 @@ public final class ServerBuilder {
     OutboxSample sample =
         new OutboxSample(
             new OutboxWatch("public", table, mode, slot, "outbox"),
-            Reading.known(new Publication("outbox", true, true, true, GapNotes.NONE)),
+            Reading.known(new Publication("outbox", true, true, true, null, GapNotes.NONE)),
             Reading.known(new OutboxStatistics(120_000, 300, 4_000_000, 3_880_000)),
             waiting,
             null,
