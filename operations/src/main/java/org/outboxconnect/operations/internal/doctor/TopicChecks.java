@@ -21,6 +21,7 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.relay.internal.kafka.Replicas;
 import org.outboxconnect.smt.OutboxGuard;
@@ -150,7 +151,7 @@ final class TopicChecks {
     Set<String> topics = new TreeSet<>();
     context
         .connect()
-        .send("GET", path, null)
+        .send("GET", path, null, ConnectClient.QUICK_TIMEOUT)
         .body()
         .findPath("topics")
         .forEach(topic -> topics.add(topic.asText()));

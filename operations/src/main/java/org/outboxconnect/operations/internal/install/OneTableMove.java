@@ -17,6 +17,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
+import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -257,7 +258,8 @@ record OneTableMove(Control control, String table, Connector connector) {
                 "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = ?",
                 row -> row.getLong(1),
                 slot());
-    Map<String, Long> offset = control.context().connect().storedOffset(connector);
+    Map<String, Long> offset =
+        control.context().connect().storedOffset(connector, ConnectClient.TIMEOUT);
     requireNoGap(offset);
     long deliveredLsn = offset.getOrDefault("lsn_commit", 0L);
     if (connector.model().isOneTable()

@@ -241,7 +241,9 @@ public final class Cluster {
   /** Reads only the offset of {@code OneTableOutboxSource}, which keeps a possible gap there. */
   private Map<String, Long> offset(Connector connector) {
     try {
-      return connector.model().isOneTable() ? context.connect().storedOffset(connector) : Map.of();
+      return connector.model().isOneTable()
+          ? context.connect().storedOffset(connector, ConnectClient.QUICK_TIMEOUT)
+          : Map.of();
     } catch (CommandException unread) {
       unreadOffsets.put(connector.name(), unread.toLine());
       return Map.of();

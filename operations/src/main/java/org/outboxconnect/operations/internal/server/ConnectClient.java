@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -29,17 +28,15 @@ import org.outboxconnect.operations.internal.cli.Json;
 public final class ConnectClient {
 
   /** How long to wait for a response. This is longer than Connect's own timeout of 90 seconds. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(100);
+  public static final Duration TIMEOUT = Duration.ofSeconds(100);
 
   private static final int REBALANCE_RETRIES = 30;
 
   /**
-   * Matches the paths of the requests that get the short timeout, {@link #QUICK_TIMEOUT}. A worker
-   * answers these requests from memory, so a worker that takes longer is considered unresponsive.
+   * How long a diagnosis waits for a response. A healthy worker answers its requests from memory,
+   * or from the end of its offsets topic.
    */
-  private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
-
-  private static final Duration QUICK_TIMEOUT = Duration.ofSeconds(10);
+  public static final Duration QUICK_TIMEOUT = Duration.ofSeconds(10);
 
   private @Nullable RestClient rest;
   private final String base;
@@ -89,14 +86,14 @@ public final class ConnectClient {
   /**
    * Returns the numbers in the offset from which a connector would resume; empty if it has none.
    */
-  public Map<String, Long> storedOffset(Connector connector) {
+  public Map<String, Long> storedOffset(Connector connector, Duration timeout) {
     return connector.storedOffset(
-        tree(call("GET", ConnectorModel.path(connector.name()) + "/offsets", null)));
+        tree(get(ConnectorModel.path(connector.name()) + "/offsets", timeout)));
   }
 
   /** Returns all connectors of the cluster, sorted by name. */
   public List<Connector> connectors() {
-    return Connector.listed(tree(call("GET", Connector.LISTING, null)));
+    return Connector.listed(tree(get(Connector.LISTING, QUICK_TIMEOUT)));
   }
 
   /** Returns the current status of a connector, without its settings. */
@@ -134,7 +131,14 @@ public final class ConnectClient {
    * @param body a map or tree to send as JSON
    */
   public JsonNode call(String method, String path, @Nullable Object body) {
-    Response response = send(method, path, body);
+    return bodyOf(method, path, send(method, path, body));
+  }
+
+  private JsonNode get(String path, Duration timeout) {
+    return bodyOf("GET", path, send("GET", path, null, timeout));
+  }
+
+  private static JsonNode bodyOf(String method, String path, Response response) {
     if (response.status() / 100 != 2) {
       String reason = response.body().path("message").asText("").lines().findFirst().orElse("");
       throw CommandException.refused(
@@ -147,8 +151,13 @@ public final class ConnectClient {
 
   /** Sends a request, and retries it during a rebalance. */
   public Response send(String method, String path, @Nullable Object body) {
+    return send(method, path, body, TIMEOUT);
+  }
+
+  /** Sends a request with another timeout than {@link #TIMEOUT}. */
+  public Response send(String method, String path, @Nullable Object body, Duration timeout) {
     for (int attempt = 1; ; attempt++) {
-      Response response = read(exchange(method, path, body));
+      Response response = read(exchange(method, path, body, timeout));
       if (!isRebalancing(response) || attempt == REBALANCE_RETRIES) {
         return response;
       }
@@ -172,7 +181,8 @@ public final class ConnectClient {
         : response.status() == 500 && message.contains("a rebalance is expected");
   }
 
-  private RestClient.Reply exchange(String method, String path, @Nullable Object body) {
+  private RestClient.Reply exchange(
+      String method, String path, @Nullable Object body, Duration timeout) {
     // Create the REST client only on first use, because its HttpClient starts a thread.
     if (rest == null) {
       String given = login;
@@ -187,7 +197,7 @@ public final class ConnectClient {
             method,
             path,
             body == null ? null : Json.MAPPER.valueToTree(body).toString(),
-            TimeLeft.of(QUICK.matcher(path).matches() ? QUICK_TIMEOUT : TIMEOUT));
+            TimeLeft.of(timeout));
     if (response instanceof Reading.Unknown<?> failure) {
       throw unreachable(failure.detail());
     }
@@ -212,6 +222,6 @@ public final class ConnectClient {
   private CommandException unreachable(String reason) {
     return CommandException.unreachable(
         "Cannot reach Kafka Connect at %s: %s".formatted(base, reason),
-        "check --connect, and that the worker is not frozen");
+        "check --connect, and that neither the worker nor Kafka is frozen");
   }
 }

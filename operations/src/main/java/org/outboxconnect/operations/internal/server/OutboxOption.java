@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
+import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
@@ -29,6 +30,11 @@ public final class OutboxOption {
   /** Whether {@code --outbox} is given. */
   public boolean isGiven() {
     return name != null;
+  }
+
+  /** Whether {@code --outbox} names this table, with or without its schema. */
+  public boolean names(OutboxWatch table) {
+    return table.table().equals(name) || (table.schema() + "." + table.table()).equals(name);
   }
 
   /**

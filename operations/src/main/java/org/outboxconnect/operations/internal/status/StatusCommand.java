@@ -108,14 +108,18 @@ public final class StatusCommand extends Subcommand {
         }
       }
     } else if (selected.isGiven()
-        || !homes.isEmpty()
-        || snapshot.sample().discovery().standaloneTables().isEmpty()) {
+        ? snapshot.sample().outboxes().stream().noneMatch(this::isNamedOneTable)
+        : !homes.isEmpty() || snapshot.sample().discovery().standaloneTables().isEmpty()) {
       outboxes.addAll(selected.allBesideInbox(context.store()));
       checkReplays(outboxes, "");
     }
     ExitCode code = print(context, cluster, snapshot, outboxes);
     var unused = cluster.all(); // Throws if Kafka Connect has not answered.
     return code;
+  }
+
+  private boolean isNamedOneTable(OutboxSample outbox) {
+    return outbox.isOneTable() && selected.names(outbox.watch());
   }
 
   private Thresholds limits() {
@@ -146,7 +150,11 @@ public final class StatusCommand extends Subcommand {
       Context context, Cluster cluster, Snapshot snapshot, List<OutboxAdmin> outboxes) {
     Output output = context.output();
     Predicate<OutboxSample> isShown =
-        outbox -> !selected.isGiven() || outboxes.get(0).name().equals(outbox.name());
+        outbox ->
+            !selected.isGiven()
+                || (outboxes.isEmpty()
+                    ? isNamedOneTable(outbox)
+                    : outboxes.get(0).name().equals(outbox.name()));
     findings.addAll(0, snapshot.findings(isShown));
     List<OutboxSample> shown = snapshot.sample().outboxes().stream().filter(isShown).toList();
     if (selected.isGiven() && shown.isEmpty()) {

@@ -63,7 +63,8 @@ class MisconfigurationsIT {
           Operator.commands(finding.get("fix").asText() + finding.get("problem").asText());
       StringBuilder transcript = new StringBuilder(finding.toString());
       for (int pasted = 0; pasted < 3 && !advice.isEmpty(); pasted++) {
-        Ctl.Result result = operator.paste(advice.get(0).replace(" --connect URL", ""));
+        Ctl.Result result =
+            operator.paste(advice.get(0).replace(" --connect URL", "") + ownOptions(name));
         transcript.append("\n$ ").append(advice.get(0)).append("\n").append(result.text());
         assertThat(result.code()).as("%s", transcript).isIn(0, 1);
         advice = result.code() == 0 ? List.of() : Operator.commands(result.err());
@@ -81,6 +82,13 @@ class MisconfigurationsIT {
       shop.run(
           "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'standby'");
     }
+  }
+
+  /** The options that a fault's advice tells the operator to add. */
+  private static String ownOptions(String fault) {
+    return fault.equals("no connector")
+        ? " --store-password --bootstrap-server " + Installation.broker().bootstrapServers()
+        : "";
   }
 
   @ParameterizedTest

@@ -134,6 +134,29 @@ class AgreementIT {
         .containsPattern("public.outbox +one_table +%s .RUNNING.".formatted(db.name()))
         .contains("Nothing needs attention");
     assertThat(db.ctl().run("doctor").exits(0).out()).contains("No findings", "Trends");
+    assertThat(db.ctl().run("status", "--outbox", "outbox").exits(0).out())
+        .containsPattern("public.outbox +one_table");
+    db.ctl().run("status", "--outbox", "other").exits(2);
+  }
+
+  @Test
+  void should_name_an_unlogged_partition_of_the_one_table_setup() throws Exception {
+    createOneTable();
+    db.run(
+        "ALTER TABLE outbox RENAME TO template",
+        "CREATE TABLE outbox (LIKE template INCLUDING ALL) PARTITION BY HASH (id)",
+        "DROP TABLE template",
+        "CREATE UNLOGGED TABLE \"All rows\" PARTITION OF outbox FOR VALUES WITH (MODULUS 1, REMAINDER 0)",
+        "ALTER PUBLICATION outbox ADD TABLE outbox",
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+
+    for (String command : List.of("status", "doctor")) {
+      assertThat(ctl().run(command).exits(1).out())
+          .contains(
+              "ALTER TABLE public.\"All rows\" SET LOGGED", Condition.PUBLICATION_WRONG.runbook());
+    }
+    db.run("ALTER TABLE \"All rows\" SET LOGGED");
+    assertThat(ctl().run("status").out()).doesNotContain("unlogged");
   }
 
   @Test
