@@ -27,6 +27,7 @@ DECLARE
   version     CONSTANT int := current_setting('server_version_num');
 
   batch_rows  CONSTANT int := 10000;         -- how many rows are sent under one table lock
+  scan_rows   CONSTANT int := 1000000;       -- how many rows one scan of the table puts in order
   lock_wait   CONSTANT text := '500ms';      -- how long writers may queue behind a request for that lock
   vacuum_wait CONSTANT text := '5s';         -- exceeds deadlock_timeout, after which autovacuum gives way
   patience    CONSTANT interval := '2 min';  -- how long the repair waits for one thing
@@ -39,7 +40,7 @@ DECLARE
   stayed          CONSTANT timestamptz := '3000-01-01 00:00:00+00';
   stayed_retained CONSTANT timestamptz := '4000-01-01 00:00:00+00';
   in_order        CONSTANT text := format(
-    'published_at - CASE WHEN published_at < %2$L THEN %1$L ELSE %2$L END::timestamptz', stayed, stayed_retained);
+    'published_at - CASE WHEN published_at < %2$L THEN %1$L::timestamptz ELSE %2$L::timestamptz END', stayed, stayed_retained);
 
   -- The notes in the publication's comment, one on each line.
   first_note    CONSTANT text := 'Outbox Connect: the first slot is still to come';
@@ -68,6 +69,8 @@ DECLARE
   horizon      xid8;
   proof_lsn    pg_lsn;
   finished     regclass[] := '{}';
+  queued       uuid[] := '{}';  -- the rows that the last scan has found and no step has sent, oldest first
+  queued_in    regclass;
   was_first    boolean := false;
   added        regclass[] := '{}';
   added_by     xid;
@@ -361,7 +364,15 @@ BEGIN
       oldest := format('SELECT ARRAY(SELECT id FROM %s WHERE published_at >= %L ORDER BY %s LIMIT $1)', target, stayed, in_order);
       ids := '{}';
       IF target = ANY (markable) THEN
-        EXECUTE oldest INTO ids USING batch_rows;
+        -- A scan for every batch would take quadratic time. A short batch needs a new scan, because it may
+        -- be the last one, or another repair may have sent its rows.
+        EXECUTE format('SELECT ARRAY(SELECT id FROM %s WHERE id = ANY ($1) AND published_at >= $2)', target)
+        INTO ids USING queued[:batch_rows], stayed;
+        IF queued_in IS DISTINCT FROM target OR cardinality(ids) < batch_rows THEN
+          EXECUTE oldest INTO queued USING scan_rows;
+          queued_in := target;
+          ids := queued[:batch_rows];
+        END IF;
       END IF;
       is_last := cardinality(ids) < batch_rows;
 
@@ -433,6 +444,7 @@ BEGIN
           taken_out := taken_out - outbox.name;
           finished := finished || target;
         END IF;
+        queued := queued[batch_rows + 1:];
       EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
         waiting_for := format('the open transactions that have locked %s', target);
       END;
