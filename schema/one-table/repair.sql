@@ -183,7 +183,7 @@ BEGIN
 
     IF named IS NULL AND (given_table IS NOT NULL OR outboxes = '{}') THEN
       RAISE EXCEPTION 'Found no table % for publication % in database %.', coalesce(given_table, 'outbox'), publication, current_database()
-        USING HINT = 'Name the table with the setting outbox.table_name, or create it with schema/one-table/outbox.sql.';
+        USING HINT = 'Check the settings outbox.table_name and outbox.publication_name, or create the table with schema/one-table/outbox.sql.';
     ELSIF is_joining AND given_table IS NOT NULL AND coalesce(current_setting('outbox.publication_name', true), '') = '' AND EXISTS (
       SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin = 'pgoutput' AND slot_name <> slot)
     THEN
@@ -423,6 +423,10 @@ BEGIN
               USING HINT = 'The rows of this step are unchanged. Remove the cause, and run the repair again.';
           END IF;
           RAISE NOTICE 'Sent % rows that had stayed in table %.', sent, target;
+          IF target = ANY (listed) THEN
+            RAISE WARNING 'Table % was already in publication %, so later events may have overtaken those rows.', target, publication
+              USING HINT = 'Check the consumers that depend on order. Next time, let the repair restore the slot and the publication.';
+          END IF;
           has_changed := true;
         END IF;
 
