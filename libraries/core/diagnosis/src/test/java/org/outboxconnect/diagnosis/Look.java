@@ -45,6 +45,7 @@ public final class Look {
   public boolean standby;
   public boolean present = true;
   public boolean logical = true;
+  public boolean inOtherDatabase;
   public boolean active = true;
   public int pid = 4711;
   public String application = "app";
@@ -155,7 +156,7 @@ public final class Look {
   public SlotSample slot() {
     return new SlotSample(
         new SlotSample.Identity(
-            SLOT, logical, logical ? "pgoutput" : null, logical ? "app" : null, false),
+            SLOT, logical, logical ? "pgoutput" : null, logical ? "app" : null, inOtherDatabase),
         new SlotSample.Use(active, active ? pid : null, inactiveFor),
         new SlotSample.Holds(
             lsn(restart), logical ? lsn(confirmed) : null, null, catalogXminAge, null, null, null),

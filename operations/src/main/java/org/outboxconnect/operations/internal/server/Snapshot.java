@@ -123,7 +123,7 @@ public final class Snapshot {
       if (all.addAll(new StandbySlots(this, outbox.slots()).holding(outbox.name(), isLate))) {
         held.add(outbox);
       }
-      unchecked(outbox).forEach(each -> all.add(render(outbox.name(), each)));
+      unchecked(outbox).forEach(all::add);
     }
     for (Located each : found) {
       if (each.diagnosis().alerts()
@@ -157,7 +157,7 @@ public final class Snapshot {
   }
 
   /** Reports the parts of a one-table setup that could not be read. */
-  private Stream<Diagnosis> unchecked(OutboxSample outbox) {
+  private Stream<Finding> unchecked(OutboxSample outbox) {
     Stream<String> gaps =
         cluster.of(outbox, sample).stream()
             .flatMap(each -> cluster.unreadOffset(each.name()).stream())
@@ -167,7 +167,15 @@ public final class Snapshot {
             ? Stream.of("The rows that stayed were not counted: " + outbox.waiting().explanation())
             : Stream.empty();
     return Stream.concat(gaps, rows)
-        .map(cause -> Diagnosis.of(Condition.STATUS_UNKNOWN, cause, "Remove that cause"));
+        .map(
+            cause ->
+                new Finding(
+                    false,
+                    Condition.STATUS_UNKNOWN.rule(),
+                    outbox.name(),
+                    cause,
+                    "Events may be lost or waiting unnoticed",
+                    "Remove that cause (%s)".formatted(Condition.STATUS_UNKNOWN.runbook())));
   }
 
   /** Puts a diagnosis into the form in which the commands print findings. */

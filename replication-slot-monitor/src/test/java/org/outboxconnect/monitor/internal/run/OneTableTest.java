@@ -232,12 +232,26 @@ class OneTableTest {
     assertThat(pollHealthy()).isEmpty();
   }
 
+  @Test
+  void should_name_no_gap_after_that_of_the_repair_was_acknowledged() {
+    look.connector = ours(new Lsn(look.head), null);
+    pollHealthy();
+    Instant repaired = look.now.plusSeconds(1);
+    assertThat(poll(each -> each.write(2 * MB).consume().transactions = 0)).contains(Condition.GAP);
+
+    notes = new GapNotes(repaired, repaired);
+
+    assertThat(run(Duration.ofMinutes(6), each -> each.write(MB).consume()))
+        .as("the findings while the offset stays behind the new slot")
+        .isEmpty();
+  }
+
   static Stream<Arguments> faultsOfOurClass() {
     return Stream.of(
         fault(Condition.SLOT_LOST, test -> test.look.lose()),
         fault(Condition.SLOT_MISSING, test -> test.look.present = false),
         fault(Condition.PUBLICATION_WRONG, test -> test.publications = List.of()),
-        fault(Condition.GAP, test -> test.look.leave().connector = ours(new Lsn(1), null)),
+        fault(Condition.GAP, test -> test.look.write(2 * MB).consume().transactions = 0),
         fault(
             Condition.NO_CONSUMER,
             test -> test.look.leave().connector = ours(new Lsn(Long.MAX_VALUE), null)));

@@ -28,6 +28,7 @@ public final class SlotHistory {
   private int looks;
   private @Nullable SlotFingerprint fingerprint;
   private @Nullable Instant recreatedAt;
+  private Instant lastLookAtOldSlot = Instant.MIN;
   private Duration lastSilence = Duration.ZERO;
   private @Nullable Instant lastHalted;
   private boolean isStartOfAbsenceKnown;
@@ -83,6 +84,7 @@ public final class SlotHistory {
     SlotFingerprint seen = SlotFingerprint.of(sample, slot);
     if (before != null && seen.isRecreatedSince(before)) {
       recreatedAt = sample.takenAt();
+      lastLookAtOldSlot = lastLook;
     }
     fingerprint = seen;
   }
@@ -171,6 +173,13 @@ public final class SlotHistory {
    */
   public Optional<Duration> sinceMadeAnew() {
     return Optional.ofNullable(recreatedAt).map(then -> Duration.between(then, lastLook));
+  }
+
+  /**
+   * The time of the last poll before the slot was recreated; {@link Instant#MIN} if it never was.
+   */
+  public Instant lastLookAtOldSlot() {
+    return lastLookAtOldSlot;
   }
 
   /**

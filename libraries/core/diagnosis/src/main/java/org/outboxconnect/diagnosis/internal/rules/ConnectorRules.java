@@ -149,10 +149,11 @@ public final class ConnectorRules {
    * have started over. This rule therefore reports that sign too.
    *
    * <p>Neither sign is a fault if the slot's outboxes keep their rows. The connector then sends
-   * from the table whatever the slot has skipped.
+   * from the table whatever the slot has skipped. OneTableOutboxSource compares its offset with the
+   * slot by itself, and records a possible gap, which an operator can acknowledge.
    */
   static Optional<Judgement> gap(Situation now) {
-    if (now.keepsRows()) {
+    if (now.keepsRows() || isNeighbours(now)) {
       return Optional.empty();
     }
     Duration ahead = now.history().aheadOfConnect();
@@ -160,11 +161,11 @@ public final class ConnectorRules {
     Optional<Duration> recreated =
         now.history()
             .sinceMadeAnew()
-            .filter(age -> !reached(age, REMEMBERED) && !isNamedAsGap(now, age));
+            .filter(age -> !reached(age, REMEMBERED) && !isNamedAsGap(now));
     if (now.history().looks() >= 2
         && !ahead.isZero()
         && reached(ahead, now.limits().gapFor())
-        && now.connector().isPresent()) {
+        && now.connector().filter(connector -> !connector.startsAtSlot()).isPresent()) {
       draft
           .seconds("ahead", ahead)
           .because(
@@ -188,15 +189,24 @@ public final class ConnectorRules {
   }
 
   /**
-   * Whether a one-table setup already reports a possible gap, or has had its gaps acknowledged
-   * since the slot was recreated.
+   * Whether the monitor watches the outboxes of one database, and merely sees this slot of another.
+   * It cannot tell whether that database keeps its rows.
    */
-  private static boolean isNamedAsGap(Situation now, Duration sinceRecreation) {
-    Instant recreated = now.server().takenAt().minus(sinceRecreation);
+  private static boolean isNeighbours(Situation now) {
+    return now.slot().identity().inOtherDatabase()
+        && !now.isExpected()
+        && !now.server().outboxes().isEmpty();
+  }
+
+  /**
+   * Whether a one-table setup already reports a possible gap, or has had one acknowledged that ends
+   * after the old slot was last seen.
+   */
+  private static boolean isNamedAsGap(Situation now) {
+    Instant lastSeen = now.history().lastLookAtOldSlot();
     return now.outboxes().stream()
         .anyMatch(
-            outbox ->
-                outbox.gap() != null || outbox.notes().acknowledgedUntil().isAfter(recreated));
+            outbox -> outbox.gap() != null || outbox.notes().acknowledgedUntil().isAfter(lastSeen));
   }
 
   /**

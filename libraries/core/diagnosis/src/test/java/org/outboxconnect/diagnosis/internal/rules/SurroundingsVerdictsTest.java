@@ -164,6 +164,18 @@ class SurroundingsVerdictsTest {
   }
 
   @Test
+  void should_find_no_gap_when_another_database_has_replaced_its_slot() {
+    Scene unlisted = Scene.healthy(Set.of());
+    unlisted.look.inOtherDatabase = true;
+    scene.look.inOtherDatabase = true;
+
+    assertThat(unlisted.next(SurroundingsVerdictsTest::makeAnew).judgement(Verdict.GAP)).isEmpty();
+    assertThat(scene.next(SurroundingsVerdictsTest::makeAnew).judgement(Verdict.GAP))
+        .as("a slot that the configuration expects")
+        .isPresent();
+  }
+
+  @Test
   void should_find_no_gap_when_a_restart_a_crash_or_somebody_has_emptied_the_statistics() {
     assertThat(
             scene.next(
