@@ -73,7 +73,7 @@ public final class RecoveryBenchmark {
 
   private void measure(EmbeddedStack stack, Kind kind) throws Exception {
     int size = kind.size(events);
-    try (Outage outage = new Outage(root, stack, kind.label());
+    try (Outage outage = new Outage(root, stack, kind.label() + "_backlog");
         Monitor monitor = new Monitor(root, stack.postgres(), outage.name())) {
       prepare(outage, kind, size);
       monitor.requireRunning();
