@@ -67,7 +67,7 @@ class PollingPathIT {
   @Tag("extended")
   void should_look_in_our_own_schema_only_for_the_only_installation() throws Exception {
     PIPELINE.rest().stop("outbox-polling");
-    PIPELINE.run("CREATE SCHEMA neighbour CREATE TABLE outbox_marks ()");
+    PIPELINE.run("CREATE SCHEMA neighbour CREATE TABLE outbox_registry ()");
     try {
       assertThatThrownBy(
               () -> PIPELINE.rest().create(PIPELINE.packagedConnector(FILE).named("second")))
