@@ -25,12 +25,12 @@ final class Backlog {
   private final OutboxWriter writer = OutboxWriter.builder().mode(OutboxMode.TRANSIENT).build();
   private final Outage outage;
   private final int size;
-  private final int originals;
+  private final int parked;
 
   Backlog(Outage outage, int size) {
     this.outage = outage;
     this.size = size;
-    originals = Math.min(AGGREGATES, (size + 1) / 2);
+    parked = Math.min(AGGREGATES, (size + 1) / 2);
   }
 
   void prepare(Kind kind) throws Exception {
@@ -56,15 +56,21 @@ final class Backlog {
     outage.execute("VACUUM ANALYZE outbox");
   }
 
-  /** The relay parks the first event of each aggregate, which is too large for the topic. */
+  /**
+   * The relay parks the first event of each aggregate, which is too large for the topic, and holds
+   * the rest.
+   */
   private void holdAndRelease() throws Exception {
-    write(0, originals);
+    write(0, parked);
+    outage.await("SELECT count(*) = %d FROM outbox_held".formatted(parked));
+    write(parked, size);
+    outage.await("SELECT last_place >= %d FROM outbox_held_slots".formatted(size));
     outage.await(
         "SELECT count(*) = %d AND max(lsn) < (SELECT confirmed_flush_lsn FROM pg_replication_slots) FROM outbox_held"
-            .formatted(originals));
+            .formatted(size));
     outage.stop();
     outage.resetTopicSetting(SIZE_LIMIT);
-    Multiplication.run(outage, originals, size);
+    outage.execute("VACUUM ANALYZE outbox, outbox_held");
     outage.execute("SELECT outbox_release()");
   }
 

@@ -25,7 +25,7 @@ final class Outage implements AutoCloseable {
 
   private static final int PARTITIONS = 6;
   private static final int OUTBOXCTL_MEGABYTES = 128;
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
   private final EmbeddedStack stack;
   private final OursSide side;
@@ -100,11 +100,9 @@ final class Outage implements AutoCloseable {
         });
   }
 
-  /** Returns the number of changed rows. */
-  int execute(String sql) throws SQLException {
+  void execute(String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(sql);
-      return statement.getUpdateCount();
     }
   }
 
