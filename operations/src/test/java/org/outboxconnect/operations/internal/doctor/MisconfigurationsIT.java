@@ -86,9 +86,7 @@ class MisconfigurationsIT {
 
   /** The options that a fault's advice tells the operator to add. */
   private static String ownOptions(String fault) {
-    return fault.equals("no connector")
-        ? " --store-password --bootstrap-server " + Installation.broker().bootstrapServers()
-        : "";
+    return fault.equals("no connector") ? " --store-password" : "";
   }
 
   @ParameterizedTest
