@@ -17,6 +17,7 @@ final class TestDatabase implements AutoCloseable {
   private final PostgresServer server;
   private final String name = "schema_test_" + NUMBER.incrementAndGet();
   private final Connection admin;
+  private final String lastEarlierRole;
 
   /** The template is either PostgreSQL's empty one, or is created with the outbox migrations. */
   private TestDatabase(int major, String template) throws SQLException {
@@ -27,6 +28,7 @@ final class TestDatabase implements AutoCloseable {
     server = SharedPostgres.of(major);
     server.createDatabase(name, template, setup);
     admin = connect();
+    lastEarlierRole = Sql.texts(admin, "SELECT max(oid) FROM pg_roles").get(0);
   }
 
   static TestDatabase empty(int major) throws SQLException {
@@ -130,12 +132,26 @@ final class TestDatabase implements AutoCloseable {
             + " WHERE database = current_database()");
   }
 
+  /**
+   * Disables the logins that this test has created. One that has joined the server's roles would
+   * count as a direct writer of every later test's outbox.
+   */
+  private void disableLogins(Connection postgres) throws SQLException {
+    for (String role :
+        Sql.texts(
+            postgres,
+            "SELECT oid::regrole FROM pg_roles WHERE rolcanlogin AND oid > " + lastEarlierRole)) {
+      Sql.run(postgres, "ALTER ROLE %s NOLOGIN".formatted(role));
+    }
+  }
+
   @Override
   public void close() throws SQLException {
     dropSlot();
     admin.close();
     try (Connection postgres = server.connect()) {
       Sql.run(postgres, "DROP DATABASE " + name + " WITH (FORCE)");
+      disableLogins(postgres);
     }
   }
 }
