@@ -15,6 +15,7 @@ import org.outboxconnect.diagnosis.Consumer;
 import org.outboxconnect.diagnosis.Consumer.Manner;
 import org.outboxconnect.diagnosis.Scene;
 import org.outboxconnect.diagnosis.Sql;
+import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
@@ -144,6 +145,11 @@ class CatalogueOthersIT extends CatalogueServer {
       assertThat(consumer.failure()).isNull();
     } finally {
       server.set("archive_command", "/bin/true");
+      // The archiver pauses after a failure, and the next case would still find it failing.
+      String isFailing =
+          "SELECT last_failed_time >= coalesce(last_archived_time, '-infinity') IS TRUE FROM pg_stat_archiver";
+      Wait.require(
+          "the archiver to recover", GENEROUS, () -> Sql.ask(server, isFailing).equals("f"));
     }
   }
 
@@ -161,8 +167,8 @@ class CatalogueOthersIT extends CatalogueServer {
         othersWrite();
         ServerSample sample = stage.sampleAfter(Scene.STEP);
         assertThat(stage.assessment(sample, "passing")).isEqualTo(Optional.empty());
-        assertThat(stage.assessment(sample, SLOT).orElseThrow().judgement().severity())
-            .isLessThan(Severity.WARNING);
+        Judgement said = stage.assessment(sample, SLOT).orElseThrow().judgement();
+        assertThat(said.severity()).as(said.cause()).isLessThan(Severity.WARNING);
       }
       assertThat(consumer.failure()).isNull();
     }
