@@ -64,8 +64,10 @@
   </modules>
 
   <properties>
-    <!-- The floor of Kafka Connect 4. -->
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <!-- For code that a worker or a service loads: docs/development/rationale.md#why-are-the-plugins-and-libraries-compiled-for-java-17. -->
+    <library.release>17</library.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
     <outbox.root>${maven.multiModuleProjectDirectory}</outbox.root>
@@ -93,89 +95,85 @@
     <kafka.floor.version>4.1.2</kafka.floor.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- 3.6 loses COPY rows on a restart and fails on Connect 4.4. -->
-    <debezium.version>3.7.1.Final</debezium.version>
-    <!-- 42.7.13 brought a security fix; Debezium still asks for that one. -->
-    <pgjdbc.version>42.7.14</pgjdbc.version>
+    <debezium.version>3.8.0.Final</debezium.version>
+    <pgjdbc.version>42.7.15</pgjdbc.version>
     <!-- Binaries of io.zonky.test.postgres: the newest of each major, all of the same release day. -->
-    <postgres14.version>14.23.0</postgres14.version>
-    <postgres15.version>15.18.0</postgres15.version>
-    <postgres16.version>16.14.0</postgres16.version>
-    <postgres17.version>17.10.0</postgres17.version>
-    <postgres18.version>18.4.0</postgres18.version>
+    <postgres14.version>14.25.0</postgres14.version>
+    <postgres15.version>15.20.0</postgres15.version>
+    <postgres16.version>16.16.0</postgres16.version>
+    <postgres17.version>17.12.0</postgres17.version>
+    <postgres18.version>18.7.0</postgres18.version>
     <!-- To unpack them: tar, and xz, which the JDK lacks. -->
     <commons-compress.version>1.28.0</commons-compress.version>
-    <xz.version>1.12</xz.version>
+    <xz.version>1.13</xz.version>
 
-    <jackson.version>2.21.8</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <!-- The line whose annotations are those of jackson.version. -->
-    <jackson3.version>3.1.8</jackson3.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
-    <opentelemetry-javaagent.version>2.33.1</opentelemetry-javaagent.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
-    <mongodb.version>5.15.0</mongodb.version>
-    <google-cloud.version>26.76.0</google-cloud.version>
+    <jackson3.version>3.3.1</jackson3.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <opentelemetry-javaagent.version>2.34.0</opentelemetry-javaagent.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <mongodb.version>5.17.0</mongodb.version>
+    <firestore.version>3.53.0</firestore.version>
+    <!-- The API that Connect supplies to its plugins. -->
     <slf4j.version>1.7.36</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <commons-codec.version>1.19.0</commons-codec.version>
-    <javaparser.version>3.28.2</javaparser.version>
-    <prometheus-metrics.version>1.8.0</prometheus-metrics.version>
-    <snakeyaml-engine.version>3.1.1</snakeyaml-engine.version>
+    <commons-codec.version>1.23.0</commons-codec.version>
+    <javaparser.version>3.29.0</javaparser.version>
+    <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <jte.version>3.2.5</jte.version>
     <commonmark.version>0.33.0</commonmark.version>
-    <flyway.version>11.20.2</flyway.version>
+    <flyway.version>13.15.0</flyway.version>
     <!-- The last that is open source: 5 has a licence of its own. -->
     <liquibase.version>4.33.0</liquibase.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- Also the version of the parent of testing/frameworks/spring-boot-4. -->
-    <spring-boot4.version>4.2.0</spring-boot4.version>
-    <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, and of jOOQ for JDK 17. -->
+    <spring-boot4.version>4.2.1</spring-boot4.version>
+    <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, against which the starter is compiled. -->
     <spring.version>6.2.19</spring.version>
     <apicurio.version>2.6.13.Final</apicurio.version>
-    <spring-kafka.version>3.3.11</spring-kafka.version>
-    <spring-cloud-stream.version>4.3.0</spring-cloud-stream.version>
-    <spring-data-jpa.version>3.5.5</spring-data-jpa.version>
-    <hibernate.version>6.6.33.Final</hibernate.version>
+    <spring-kafka.version>3.3.16</spring-kafka.version>
+    <spring-cloud-stream.version>4.3.1</spring-cloud-stream.version>
+    <spring-data-jpa.version>3.5.13</spring-data-jpa.version>
+    <hibernate.version>6.6.59.Final</hibernate.version>
     <!-- The line of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
-    <micronaut-data.version>4.14.3</micronaut-data.version>
-    <hikaricp.version>6.3.3</hikaricp.version>
-    <jooq.version>3.19.39</jooq.version>
+    <micronaut-data.version>4.14.4</micronaut-data.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
+    <jooq.version>3.21.10</jooq.version>
     <spring-modulith.version>1.4.13</spring-modulith.version>
-    <db-scheduler.version>16.7.1</db-scheduler.version>
-    <quarkus.version>3.33.2</quarkus.version>
-    <!-- Only to check our Kubernetes resources: it knows v1, and newer ones need JDK 21. -->
-    <strimzi.version>0.51.0</strimzi.version>
+    <db-scheduler.version>16.12.0</db-scheduler.version>
+    <quarkus.version>3.37.1</quarkus.version>
+    <!-- Only to check our Kubernetes resources. -->
+    <strimzi.version>1.2.0</strimzi.version>
     <!-- Only to read our records in tests. -->
     <cloudevents.version>4.0.1</cloudevents.version>
     <!-- Drivers for tests, the demo and the benchmarks. No published artifact contains MySQL's (GPL) or MariaDB's (LGPL). -->
     <mysql.version>26.10.0</mysql.version>
-    <mariadb.version>3.5.11</mariadb.version>
-    <h2.version>2.5.252</h2.version>
-    <sqlite.version>3.54.1.0</sqlite.version>
+    <mariadb.version>4.0.0</mariadb.version>
+    <h2.version>2.6.260</h2.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <jspecify.version>1.0.1</jspecify.version>
 
-    <!-- 5.14 is the line that jqwik supports. -->
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <!-- The last without terms that restrict its use. -->
     <jqwik.version>1.9.3</jqwik.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- Drives the Chromium of the machine; the browsers of its own that it would like to fetch are not needed. -->
-    <playwright.version>1.60.0</playwright.version>
-    <jacoco.version>0.8.14</jacoco.version>
+    <playwright.version>1.66.1</playwright.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <forbiddenapis.version>3.10</forbiddenapis.version>
+    <forbiddenapis.version>3.11</forbiddenapis.version>
 
-    <!-- The last ones that run on JDK 17: docs/development/rationale.md#why-old-versions-of-error-prone-and-google-java-format. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
-
-    <!-- The profile "lint" turns the format check on. -->
-    <format.phase>none</format.phase>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- Tiers: untagged tests always; also "ci" with -Pci, and "extended" with -Pci,extended; only "soak" with -Psoak. -->
     <test.groups/>
@@ -607,12 +605,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -684,6 +682,8 @@
                     <mainClass>${tool.main}</mainClass>
                     <manifestEntries>
                       <Multi-Release>true</Multi-Release>
+                      <!-- Kafka's compression and SQLite's driver load native code. -->
+                      <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                       <Implementation-Title>${tool.name}</Implementation-Title>
                       <Implementation-Version>${project.version}</Implementation-Version>
                       <Git-Commit>${outbox.commit}</Git-Commit>
@@ -721,7 +721,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.1</version>
+          <version>2.11.0</version>
           <executions>
             <execution>
               <id>sdk-licenses</id>
@@ -742,12 +742,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -768,7 +768,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.15.0</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -807,7 +807,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
@@ -823,7 +823,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
@@ -853,7 +853,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
               <id>tool-versions</id>
@@ -863,10 +863,10 @@
               <configuration>
                 <rules>
                   <requireJavaVersion>
-                    <version>[17,)</version>
+                    <version>[25,)</version>
                   </requireJavaVersion>
                   <requireMavenVersion>
-                    <version>[3.8.1,)</version>
+                    <version>[3.10,)</version>
                   </requireMavenVersion>
                 </rules>
               </configuration>
@@ -950,7 +950,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <googleJavaFormat>
@@ -974,7 +974,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <id>sources</id>
@@ -988,7 +988,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.11.3</version>
+        <version>3.12.0</version>
         <executions>
           <execution>
             <id>javadoc</id>
@@ -1019,8 +1019,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <!-- The last that runs on Maven 3.8. -->
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <configuration>
           <outputDirectory>${project.build.directory}</outputDirectory>
           <flattenedPomFilename>flattened.pom</flattenedPomFilename>
@@ -1045,7 +1044,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
         <executions>
           <!-- The default execution would run before the three plugins above. -->
           <execution>
@@ -1063,7 +1062,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-deploy-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
       </plugin>
     </plugins>
   </build>
@@ -1157,9 +1156,6 @@
           <exists>${basedir}/target/${check.marker}</exists>
         </file>
       </activation>
-      <properties>
-        <format.phase>verify</format.phase>
-      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -1193,7 +1189,7 @@
                 <dependency>
                   <groupId>org.codehaus.mojo</groupId>
                   <artifactId>extra-enforcer-rules</artifactId>
-                  <version>1.10.0</version>
+                  <version>1.14.0</version>
                 </dependency>
               </dependencies>
               <executions>
@@ -1205,6 +1201,13 @@
                   <configuration>
                     <rules>
                       <dependencyConvergence/>
+                      <!-- A library for Java 17 must not need a dependency for a newer Java. -->
+                      <enforceBytecodeVersion>
+                        <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
+                        <ignoredScopes>
+                          <ignoredScope>test</ignoredScope>
+                        </ignoredScopes>
+                      </enforceBytecodeVersion>
                       <banDuplicateClasses>
                         <findAllDuplicates>true</findAllDuplicates>
                         <!-- The SMT and plugin jars contain copies of other modules. -->
@@ -1221,6 +1224,18 @@
           <plugin>
             <groupId>de.thetaphi</groupId>
             <artifactId>forbiddenapis</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
@@ -1358,30 +1373,6 @@
             </plugin>
           </plugins>
         </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- google-java-format 1.28 reaches into javac of 17 to 24 only. -->
-      <id>format-check</id>
-      <activation>
-        <jdk>[17,25)</jdk>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format-check</id>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <phase>${format.phase}</phase>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
       </build>
     </profile>
   </profiles>

@@ -4,7 +4,7 @@
 #
 # KAFKA_IMAGE and JRE_IMAGE must have bash.
 ARG KAFKA_IMAGE=apache/kafka:4.4.0
-ARG JRE_IMAGE=eclipse-temurin:17-jre
+ARG JRE_IMAGE=eclipse-temurin:25-jre
 # It must have the operator's version, and the Kafka version of the KafkaConnect's spec.version.
 ARG STRIMZI_IMAGE=quay.io/strimzi/kafka:1.2.0-kafka-4.3.1
 

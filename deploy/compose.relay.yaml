@@ -26,7 +26,7 @@ services:
       dockerfile: deploy/Dockerfile
       target: tools
       args:
-        JRE_IMAGE: ${JRE_IMAGE:-eclipse-temurin:17-jre}
+        JRE_IMAGE: ${JRE_IMAGE:-eclipse-temurin:25-jre}
     read_only: true
     tmpfs: [/tmp]
     cap_drop: [ALL]

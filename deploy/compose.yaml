@@ -10,7 +10,7 @@ x-build: &build
   dockerfile: deploy/Dockerfile
   args:
     KAFKA_IMAGE: &kafka-image ${KAFKA_IMAGE:-apache/kafka:4.4.0}
-    JRE_IMAGE: ${JRE_IMAGE:-eclipse-temurin:17-jre}
+    JRE_IMAGE: ${JRE_IMAGE:-eclipse-temurin:25-jre}
 
 x-restricted: &restricted
   read_only: true

@@ -21,15 +21,15 @@ find_java() {
   if [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
   else
-    java=$(command -v java) || fail "no java found. [Hint: install JDK 17 or newer, or set JAVA_HOME]"
+    java=$(command -v java) || fail "no java found. [Hint: install JDK 25 or newer, or set JAVA_HOME]"
   fi
   [ -x "$java" ] || fail "no executable $java. [Hint: correct JAVA_HOME]"
   local version
   version=$("$java" -XshowSettings:properties -version 2>&1 |
     sed -n 's/^ *java\.specification\.version = *//p')
   case $version in
-    '' | *[!0-9]* | [0-9] | 1[0-6])
-      fail "$java is Java ${version:-unknown}, expected 17 or newer. [Hint: set JAVA_HOME]"
+    '' | *[!0-9]* | [0-9] | 1[0-9] | 2[0-4])
+      fail "$java is Java ${version:-unknown}, expected 25 or newer. [Hint: set JAVA_HOME]"
       ;;
   esac
 }
@@ -65,7 +65,7 @@ is_built() {
 
 build() {
   local started=$root/$module/target/launch-build.started
-  command -v mvn >/dev/null || fail "no mvn found, and something has to be built. [Hint: install Maven 3.8.1 or newer]"
+  command -v mvn >/dev/null || fail "no mvn found, and something has to be built. [Hint: install Maven 3.10 or newer]"
   mkdir -p "$root/$module/target" && touch "$started" || fail "cannot write to $root/$module/target"
   echo "Building what is missing (quiet; the first time downloads the dependencies) ..." >&2
   # Only what runs: tests and the checks of dependencies are for mvn verify.

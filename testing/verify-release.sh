@@ -3,7 +3,7 @@
 #
 #   testing/verify-release.sh [--reproducible] [MAVEN OPTIONS...]
 #
-# The demo runs on JAVA25_HOME if that is set, and as "nobody" if this script runs as root.
+# The demo runs as "nobody" if this script runs as root.
 # --reproducible also builds the checkout again, in another folder and environment, and compares every file.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -46,16 +46,16 @@ check_checksums() {
 
 check_launchers() {
   local tool
-  mkdir -p "$work/links" "$work/java 11/bin"
-  install /dev/null "$work/java 11/bin/java"
-  echo 'JAVA_VERSION="11.0.2"' >"$work/java 11/release"
+  mkdir -p "$work/links" "$work/java 21/bin"
+  install /dev/null "$work/java 21/bin/java"
+  echo 'JAVA_VERSION="21.0.2"' >"$work/java 21/release"
   cd /
   for tool in outboxctl replication-slot-monitor; do
     ln -s "../${tools##*/}/bin/$tool" "$work/links"
     same "the versions of $tool and the release" "$tool $version" "$(PATH=$work/links:$PATH "$tool" --version)"
     refuses 'Invalid maximum heap size' env JAVA_OPTS='-Xss1m -Xmxlarge' "$tools/bin/$tool"
     refuses 'unset JAVA_HOME' env JAVA_HOME="$work/none" "$tools/bin/$tool"
-    refuses 'is Java 11.0.2' env JAVA_HOME="$work/java 11" "$tools/bin/$tool"
+    refuses 'is Java 21.0.2' env JAVA_HOME="$work/java 21" "$tools/bin/$tool"
   done
 }
 
@@ -115,7 +115,7 @@ public class Main {
 }
 JAVA
   mvn -B -ntp --strict-checksums "$@" -Dmaven.repo.local="$repository" \
-    org.apache.maven.plugins:maven-{compiler-plugin:3.15.0:compile,dependency-plugin:3.11.0:copy-dependencies} \
+    org.apache.maven.plugins:maven-{compiler-plugin:3.16.0:compile,dependency-plugin:3.11.0:copy-dependencies} \
     -DincludeGroupIds=org.outboxconnect,com.fasterxml.jackson.core \
     </dev/null >build.log 2>&1 || { tail -n 30 build.log >&2 && fail 'a service does not compile against maven/'; }
   # Resolving all jars at once fails if two of them share a package or a module name.
@@ -186,7 +186,7 @@ check_demo() {
   fi
   cd "$work"
   for setup in '' --one-table; do
-    "${user[@]}" ${JAVA25_HOME:+"JAVA_HOME=$JAVA25_HOME"} sh "$work/demo" ${setup:+"$setup"} --events 2000 </dev/null >demo.log 2>&1 ||
+    "${user[@]}" sh "$work/demo" ${setup:+"$setup"} --events 2000 </dev/null >demo.log 2>&1 ||
       { tail -n 30 demo.log >&2 && fail "the demo does not run from the release${setup:+ with $setup}"; }
     tail -n 1 demo.log
   done

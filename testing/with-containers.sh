@@ -14,7 +14,7 @@ umask 022
 root=$(cd "$(dirname "$0")/.." && pwd)
 readonly root STACK=$root/testing/embedded-stack
 readonly POSTGRES_IMAGE=outbox-stand-in/postgres:18 KAFKA_IMAGE=outbox-stand-in/kafka:4.4
-readonly JRE_IMAGE=outbox-stand-in/jre:17 PROMETHEUS_IMAGE=outbox-stand-in/prometheus:2
+readonly JRE_IMAGE=outbox-stand-in/jre:25 PROMETHEUS_IMAGE=outbox-stand-in/prometheus:2
 readonly PACKAGES=(docker.io containerd runc tini iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
   libnetfilter-conntrack3 libnfnetlink0 libdevmapper1.02.1 busybox)
 

@@ -20,7 +20,7 @@ jobs:
       options: --init --shm-size 1g
     timeout-minutes: 150
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git bzip2 maven python3 zip
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git bzip2 python3 zip
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the compatibility tests build the releases

@@ -18,10 +18,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
+      - uses: ./.github/actions/toolchain
       # -Dkafka.version would miss the servers, and replace the older API that the plugins compile against.
       - name: Select the newest releases
         shell: bash

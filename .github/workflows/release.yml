@@ -23,10 +23,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
+      - uses: ./.github/actions/toolchain
       - run: scripts/release
       - run: scripts/release-assets "$GITHUB_REF_NAME"
       - run: testing/verify-release.sh
@@ -48,7 +45,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - id: pages
         uses: actions/configure-pages@v5
       - run: npm install --ignore-scripts && npm run build

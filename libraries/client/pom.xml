@@ -15,6 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.client</module.name>
     <publish.skip>false</publish.skip>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
 
   <dependencies>
@@ -127,38 +128,38 @@
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>
-      <version>1.12.1</version>
+      <version>1.12.2</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>4.32.1</version>
+      <version>4.37.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis</artifactId>
-      <version>3.5.19</version>
+      <version>3.6.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-pg-client</artifactId>
-      <version>4.5.24</version>
+      <version>5.2.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The compiler warns without these annotations. -->
       <groupId>io.vertx</groupId>
       <artifactId>vertx-codegen</artifactId>
-      <version>4.5.24</version>
+      <version>5.2.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.ongres.scram</groupId>
       <artifactId>scram-client</artifactId>
-      <version>3.2</version>
+      <version>3.4</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,20 +14,8 @@
 
   <properties>
     <test.forks>1</test.forks>
-    <japicmp.version>0.27.0</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
   </properties>
-
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <groupId>com.google.cloud</groupId>
-        <artifactId>libraries-bom</artifactId>
-        <version>${google-cloud.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <!-- The modules that the tests compare with the releases. JavaApiIT needs each one that has stable types. -->

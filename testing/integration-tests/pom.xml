@@ -94,19 +94,19 @@
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-pool</artifactId>
-      <version>2.8</version>
+      <version>3.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-narayana</artifactId>
-      <version>2.8</version>
+      <version>3.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.jboss.narayana.jta</groupId>
       <artifactId>narayana-jta</artifactId>
-      <version>7.3.3.Final</version>
+      <version>7.3.4.Final</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -124,7 +124,7 @@
     <dependency>
       <groupId>org.jboss.logging</groupId>
       <artifactId>jboss-logging</artifactId>
-      <version>3.6.1.Final</version>
+      <version>3.6.3.Final</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -321,7 +321,7 @@
                 <artifactItem>
                   <groupId>org.apache.avro</groupId>
                   <artifactId>avro</artifactId>
-                  <version>1.12.0</version>
+                  <version>1.12.2</version>
                 </artifactItem>
               </artifactItems>
             </configuration>

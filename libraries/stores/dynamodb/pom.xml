@@ -15,6 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.dynamodb</module.name>
     <publish.skip>false</publish.skip>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
 
   <dependencies>

@@ -15,19 +15,8 @@
   <properties>
     <module.name>org.outboxconnect.firestore</module.name>
     <publish.skip>false</publish.skip>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
-
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <groupId>com.google.cloud</groupId>
-        <artifactId>libraries-bom</artifactId>
-        <version>${google-cloud.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -46,6 +35,7 @@
     <dependency>
       <groupId>com.google.cloud</groupId>
       <artifactId>google-cloud-firestore</artifactId>
+      <version>${firestore.version}</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

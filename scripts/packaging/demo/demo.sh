@@ -15,7 +15,7 @@ for argument in "$@"; do
 done
 
 find_java
-command -v mvn >/dev/null || fail "no mvn found. [Hint: install Maven 3.8.1 or newer]"
+command -v mvn >/dev/null || fail "no mvn found. [Hint: install Maven 3.10 or newer]"
 mkdir -p "$root/target" && [ -w "$root/target" ] || fail "cannot write to $root/target. [Hint: run a copy of the release]"
 echo "Resolving PostgreSQL and Kafka (the first run downloads them) ..." >&2
 if ! mvn -B -q -f "$root/pom.xml" -pl .,:outbox-runtime-kafka-4.4,:outbox-runtime-connect-4.4 process-resources \

@@ -16,7 +16,7 @@
     <!-- Not in the default build: "./bench.sh" compiles it when it needs it. Spring Boot chooses the dependencies. -->
     <enforcer.skip>true</enforcer.skip>
     <modulith.version>2.1.1</modulith.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
   </properties>
 
   <dependencyManagement>
@@ -85,7 +85,7 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
-      <version>7.0.2</version>
+      <version>7.1.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -33,7 +33,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- For slf4j 1.7, which all these Kafka versions use; /admin/loggers of a worker needs log4j-core. -->
-    <log4j.version>2.25.5</log4j.version>
+    <log4j.version>2.26.1</log4j.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
   </properties>
 

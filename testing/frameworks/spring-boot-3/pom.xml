@@ -29,8 +29,6 @@
     <liquibase.version>4.31.1</liquibase.version>
     <pgjdbc.version>42.7.11</pgjdbc.version>
     <slf4j.version>2.0.18</slf4j.version>
-    <spring-data-jpa.version>3.5.13</spring-data-jpa.version>
-    <spring-kafka.version>3.3.16</spring-kafka.version>
   </properties>
 
   <dependencyManagement>

@@ -21,7 +21,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- The version that the queue of CI is compiled against. -->
-    <junit-jupiter.version>5.14.4</junit-jupiter.version>
+    <junit-jupiter.version>6.1.3</junit-jupiter.version>
     <test.excludedGroups>extended,soak</test.excludedGroups>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <skipTests>false</skipTests>

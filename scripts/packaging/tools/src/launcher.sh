@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs lib/NAME.jar, where NAME is the name of this file in bin/.
 #
-#   JAVA_HOME   Java 17 or newer (default: the java on the PATH)
+#   JAVA_HOME   Java 25 or newer (default: the java on the PATH)
 #   JAVA_OPTS   JVM options, separated by spaces
 
 # Sets "resolved" to the file behind any symbolic links.
@@ -31,7 +31,7 @@ if [ -n "${JAVA_HOME:-}" ]; then
   java=$JAVA_HOME/bin/java
   [ -x "$java" ] || fail "$java is not an executable file. [Hint: correct or unset JAVA_HOME]"
 else
-  java=$(command -v java) || fail 'java is not on the PATH. [Hint: install Java 17 or newer, or set JAVA_HOME]'
+  java=$(command -v java) || fail 'java is not on the PATH. [Hint: install Java 25 or newer, or set JAVA_HOME]'
 fi
 
 # Reading the runtime's "release" file avoids starting a second JVM.
@@ -43,7 +43,7 @@ else
   version=$("$java" -version 2>&1 | sed -n 's/.* version "\([^"]*\)".*/\1/p')
 fi
 case ${version%%[!0-9]*} in
-  [0-9] | 1[0-6]) fail "$java is Java $version. [Hint: set JAVA_HOME to Java 17 or newer]" ;;
+  [0-9] | 1[0-9] | 2[0-4]) fail "$java is Java $version. [Hint: set JAVA_HOME to Java 25 or newer]" ;;
 esac
 
 # This command ends before the optimizing compiler pays off, and is often run beside a busy relay.

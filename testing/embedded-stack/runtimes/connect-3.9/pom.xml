@@ -17,7 +17,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>3.9.1</version>
+      <version>3.9.2</version>
       <scope>runtime</scope>
       <exclusions>
         <!-- All runtimes log through Log4j 2, and SLF4J accepts only one binding. -->

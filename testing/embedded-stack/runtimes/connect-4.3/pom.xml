@@ -17,7 +17,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>4.3.1</version>
+      <version>4.3.2</version>
       <scope>runtime</scope>
     </dependency>
   </dependencies>

@@ -70,9 +70,8 @@ class ArchiveContentIT {
     assertThat(Archive.zip(SLIM, folder).files().entrySet())
         .filteredOn(file -> file.getKey().matches("(schema|connector-configs)/.*"))
         .isNotEmpty()
-        .allSatisfy(
-            file ->
-                assertThat(Archive.ROOT.resolve(file.getKey())).hasBinaryContent(file.getValue()));
+        .allSatisfy(file ->
+            assertThat(Archive.ROOT.resolve(file.getKey())).hasBinaryContent(file.getValue()));
   }
 
   @Test
@@ -113,7 +112,7 @@ class ArchiveContentIT {
             .filter(jar -> Archive.classes(jar).contains("org/postgresql/Driver.class"))
             .toList();
 
-    assertThat(drivers).singleElement().asString().endsWith("postgresql-42.7.14.jar");
+    assertThat(drivers).singleElement().asString().endsWith("postgresql-42.7.15.jar");
   }
 
   @Test

@@ -31,13 +31,13 @@ class DemoScriptTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"11", "16", "1.8", "''"})
+  @CsvSource({"17", "24", "1.8", "''"})
   void should_refuse_a_JDK_that_is_too_old(String version) throws Exception {
     Answer answer = demo(fakeJdk(version), "--events", "1000");
 
     assertThat(answer.exitCode()).isEqualTo(3);
     assertThat(answer.text())
-        .contains("expected 17 or newer. [Hint: set JAVA_HOME]", folder.toString());
+        .contains("expected 25 or newer. [Hint: set JAVA_HOME]", folder.toString());
   }
 
   @Test

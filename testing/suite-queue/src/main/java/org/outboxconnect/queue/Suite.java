@@ -16,25 +16,23 @@ import java.util.stream.Stream;
 record Suite(String name, Path directory, List<String> command, List<String> jobs) {
 
   static final String INTEGRATION = "integration";
-  static final String UNIT = "unit";
   static final String OPTIONS = "jvm-options";
   static final String CLASSES = "classes";
 
-  /** The suites of one kind that {@link SuiteRecorder} has written. */
-  static List<Suite> recorded(Path root, Path queue, String kind, Path javaHome)
-      throws IOException {
-    Path folder = Files.createDirectories(queue.resolve(kind));
+  /** The suites that {@link SuiteRecorder} has written. */
+  static List<Suite> recorded(Path root, Path queue) throws IOException {
+    Path folder = Files.createDirectories(queue.resolve(INTEGRATION));
     List<Suite> suites = new ArrayList<>();
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path classes : files.filter(file -> file.endsWith(CLASSES)).sorted().toList()) {
         Path module = folder.relativize(classes.getParent());
         List<String> command =
             List.of(
-                javaHome.resolve("bin/java").toString(),
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "@" + classes.resolveSibling(OPTIONS),
                 "org.outboxconnect.queue.TestJvm"); // by name: this JVM has no JUnit
         List<String> jobs = Files.readAllLines(classes).stream().distinct().sorted().toList();
-        suites.add(new Suite(kind + "/" + module, root.resolve(module), command, jobs));
+        suites.add(new Suite(INTEGRATION + "/" + module, root.resolve(module), command, jobs));
       }
     }
     return suites;

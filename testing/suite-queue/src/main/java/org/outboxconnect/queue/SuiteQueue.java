@@ -39,25 +39,23 @@ final class SuiteQueue {
   /**
    * Exits with 0 if every job passed. The working directory is the repository.
    *
-   * @param args the folder that {@link SuiteRecorder} wrote to; the file of expected times; the JDK
-   *     on which to repeat the unit tests; a regular expression that selects jobs by their IDs;
-   *     then a name and a Bash command for each further job
+   * @param args the folder that {@link SuiteRecorder} wrote to; the file of expected times; a
+   *     regular expression that selects jobs by their IDs; then a name and a Bash command for each
+   *     further job
    */
   public static void main(String[] args) throws Exception {
     Path root = Path.of("").toAbsolutePath();
     Path folder = root.resolve(args[0]);
-    Path javaHome = Path.of(System.getProperty("java.home"));
-    List<Suite> suites = new ArrayList<>(Suite.recorded(root, folder, Suite.INTEGRATION, javaHome));
+    List<Suite> suites = new ArrayList<>(Suite.recorded(root, folder));
     if (suites.isEmpty()) {
       System.out.printf(
           "No integration tests are recorded in [%s]. [Hint: correct the build first]%n", folder);
       System.exit(1);
     }
-    suites.addAll(Suite.recorded(root, folder, Suite.UNIT, Path.of(args[2])));
-    for (int name = 4; name < args.length; name += 2) {
+    for (int name = 3; name < args.length; name += 2) {
       suites.add(Suite.ofCommand(root, args[name], args[name + 1]));
     }
-    Pattern pattern = Pattern.compile(args[3]);
+    Pattern pattern = Pattern.compile(args[2]);
     suites.replaceAll(suite -> suite.matching(pattern));
     if (suites.stream().allMatch(suite -> suite.jobs().isEmpty())) {
       System.out.printf("No job matches [%s]. [Hint: [%s] lists the jobs]%n", pattern, args[1]);

@@ -51,8 +51,8 @@ public final class SuiteRecorder implements PostDiscoveryFilter {
       return FilterResult.included(null);
     }
     String name = testClass.get();
-    if (Tier.current().includes(name, test) && recorded.add(name)) {
-      record(Path.of(queue, Tier.isUnitTest(name) ? Suite.UNIT : Suite.INTEGRATION), name);
+    if (name.endsWith("IT") && Tier.current().includes(test) && recorded.add(name)) {
+      record(Path.of(queue, Suite.INTEGRATION), name);
     }
     return FilterResult.excluded("left to the queue");
   }

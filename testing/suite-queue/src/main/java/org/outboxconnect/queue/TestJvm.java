@@ -38,7 +38,7 @@ final class TestJvm implements TestExecutionListener {
     try (LauncherSession session = LauncherFactory.openSession()) {
       for (String name = classes.readLine(); name != null; name = classes.readLine()) {
         TestJvm run = new TestJvm();
-        var selection = request().selectors(selectClass(name)).filters(ofThisTier(name));
+        var selection = request().selectors(selectClass(name)).filters(ofThisTier());
         session.getLauncher().execute(selection.build(), run);
         Thread.interrupted(); // a test may have left the flag set
         OUT.println(run.hasFailed ? Worker.FAILED : Worker.PASSED);
@@ -51,9 +51,9 @@ final class TestJvm implements TestExecutionListener {
     }
   }
 
-  private static PostDiscoveryFilter ofThisTier(String testClass) {
+  private static PostDiscoveryFilter ofThisTier() {
     Tier tier = Tier.current();
-    return test -> FilterResult.includedIf(tier.includes(testClass, test));
+    return test -> FilterResult.includedIf(tier.includes(test));
   }
 
   @Override

@@ -11,8 +11,7 @@ enum Tier {
   /** Integration tests with the tag {@code ci}. Maven has run the tests without a tag. */
   GATE,
   /**
-   * Integration tests with the tag {@code extended}, those without a tag on further servers, and
-   * the unit tests on another JDK.
+   * Integration tests with the tag {@code extended}, and those without a tag on further servers.
    */
   EXTENDED;
 
@@ -23,16 +22,12 @@ enum Tier {
     return valueOf(System.getProperty(PROPERTY, "gate").toUpperCase(Locale.ROOT));
   }
 
-  static boolean isUnitTest(String testClass) {
-    return !testClass.endsWith("IT");
-  }
-
-  boolean includes(String testClass, TestDescriptor test) {
+  boolean includes(TestDescriptor test) {
     Set<String> tags = test.getTags().stream().map(TestTag::getName).collect(Collectors.toSet());
     if (tags.contains("soak")) {
       return false;
     }
-    boolean isInGate = !isUnitTest(testClass) && tags.contains("ci") && !tags.contains("extended");
+    boolean isInGate = tags.contains("ci") && !tags.contains("extended");
     return isInGate == (this == GATE);
   }
 }

@@ -91,14 +91,13 @@ final class Worker implements AutoCloseable {
   private CompletableFuture<Boolean> killAfterLimit() {
     CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
     CompletableFuture.delayedExecutor(limit.toMillis(), TimeUnit.MILLISECONDS)
-        .execute(
-            () -> {
-              if (timedOut.complete(true)) {
-                List<ProcessHandle> descendants = process.descendants().toList();
-                process.toHandle().destroyForcibly();
-                descendants.forEach(ProcessHandle::destroyForcibly);
-              }
-            });
+        .execute(() -> {
+          if (timedOut.complete(true)) {
+            List<ProcessHandle> descendants = process.descendants().toList();
+            process.toHandle().destroyForcibly();
+            descendants.forEach(ProcessHandle::destroyForcibly);
+          }
+        });
     return timedOut;
   }
 

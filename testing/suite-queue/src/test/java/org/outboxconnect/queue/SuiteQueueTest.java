@@ -55,7 +55,8 @@ class SuiteQueueTest {
 
   @Test
   void should_select_jobs_by_any_part_of_their_id() {
-    Suite suite = new Suite("unit/client", folder, List.of(), List.of("a.SpillIT", "b.ParkingIT"));
+    Suite suite =
+        new Suite("integration/client", folder, List.of(), List.of("a.SpillIT", "b.ParkingIT"));
 
     assertThat(suite.matching(Pattern.compile("Spill|Resume")).jobs()).containsExactly("a.SpillIT");
     assertThat(suite.matching(Pattern.compile("client/")).jobs()).hasSize(2);
@@ -107,14 +108,13 @@ class SuiteQueueTest {
   }
 
   private Suite recorded(String tier, Class<?>... classes) throws Exception {
-    Path suite = Files.createDirectories(folder.resolve(Suite.UNIT).resolve("a module"));
+    Path suite = Files.createDirectories(folder.resolve(Suite.INTEGRATION).resolve("a module"));
     Files.createDirectory(folder.resolve("a module"));
     System.setProperty("planted.property", Passes.AWKWARD);
     System.setProperty(Tier.PROPERTY, tier);
     Files.write(suite.resolve(Suite.OPTIONS), SuiteRecorder.jvmOptions());
     Files.write(suite.resolve(Suite.CLASSES), Stream.of(classes).map(Class::getName).toList());
-    Path javaHome = Path.of(System.getProperty("java.home"));
-    return Suite.recorded(folder, folder, Suite.UNIT, javaHome).get(0);
+    return Suite.recorded(folder, folder).get(0);
   }
 
   private boolean run(Duration limit, Suite... suites) throws Exception {

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.stack.connect.ConnectWorker.WorkerPlan;
 import org.outboxconnect.stack.process.FreePorts;
+import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -155,6 +156,7 @@ public final class ConnectCluster implements AutoCloseable {
     private int restPort;
     private int heapMegabytes = 512;
     private boolean fullSpeed;
+    private Path java = JavaCommand.OWN_JAVA;
 
     private Builder() {}
 
@@ -229,6 +231,12 @@ public final class ConnectCluster implements AutoCloseable {
       return this;
     }
 
+    /** The program {@code java} that runs the workers; that of this JVM if not set. */
+    public Builder java(Path program) {
+      this.java = program;
+      return this;
+    }
+
     /** Largest heap of a worker in megabytes; 512 if not set. */
     public Builder heapMegabytes(int megabytes) {
       this.heapMegabytes = megabytes;
@@ -284,6 +292,7 @@ public final class ConnectCluster implements AutoCloseable {
               Map.copyOf(settings));
       return new WorkerPlan(
           folder,
+          java,
           "connect-" + version,
           workerSettings,
           Map.copyOf(environment),

@@ -44,6 +44,7 @@ public final class ConnectWorker implements AutoCloseable {
   /** What all workers of a cluster have in common. */
   record WorkerPlan(
       WorkFolder folder,
+      Path java,
       String runtime,
       WorkerSettings settings,
       Map<String, String> environment,
@@ -111,7 +112,7 @@ public final class ConnectWorker implements AutoCloseable {
     Path file = folder.path().resolve(name + ".properties");
     plan.settings().write(file, restPort);
     JavaCommand java =
-        RuntimeJvm.command(plan.runtime(), MAIN, folder)
+        RuntimeJvm.command(plan.java(), plan.runtime(), MAIN, folder)
             .heapMegabytes(plan.heapMegabytes())
             .fullSpeed(plan.fullSpeed());
     if (plan.environment().getOrDefault("JAVA_TOOL_OPTIONS", "").contains("-javaagent")) {

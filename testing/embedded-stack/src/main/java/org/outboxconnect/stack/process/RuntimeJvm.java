@@ -30,12 +30,20 @@ public final class RuntimeJvm {
    * @throws StackException if there is no such module, or it has not been built
    */
   public static JavaCommand command(String runtime, String mainClass, WorkFolder folder) {
+    return command(JavaCommand.OWN_JAVA, runtime, mainClass, folder);
+  }
+
+  /** The same with the given program {@code java}. Only this JVM's Java has class archives. */
+  public static JavaCommand command(
+      Path java, String runtime, String mainClass, WorkFolder folder) {
     String classPath = classPath(runtime);
     Path archives = root().resolve(RUNTIMES).resolve(runtime).resolve("target/class-archives");
-    JavaCommand command = JavaCommand.of(classPath, mainClass);
-    for (String option :
-        new ClassArchive(archives.toAbsolutePath(), classPath, mainClass).options()) {
-      command = command.option(option);
+    JavaCommand command = JavaCommand.of(java, classPath, mainClass);
+    if (java.equals(JavaCommand.OWN_JAVA)) {
+      for (String option :
+          new ClassArchive(archives.toAbsolutePath(), classPath, mainClass).options()) {
+        command = command.option(option);
+      }
     }
     return command.option("-Dlog4j2.configurationFile=" + loggingFile(folder));
   }

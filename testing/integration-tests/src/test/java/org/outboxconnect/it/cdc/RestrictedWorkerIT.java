@@ -1,9 +1,12 @@
 package org.outboxconnect.it.cdc;
 
+import static java.lang.constant.ConstantDescs.INIT_NAME;
+import static java.lang.constant.ConstantDescs.MTD_void;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.constant.ClassDesc;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.kafka.common.config.provider.ConfigProvider;
+import org.apache.kafka.common.config.provider.DirectoryConfigProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,14 +28,20 @@ import org.outboxconnect.it.polling.Tools;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Programs;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.RequiredTool;
 
 /**
  * The procedure for MSK Connect in docs/guides/managed-postgres.md. The REST API only stands in for
  * the service's call that creates a connector: outboxctl never gets its address.
  */
-@Tag("soak") // in CI, NeighboursIT runs both relays on Connect 3.7 without our worker properties
+@Tag("extended")
+@RequiredTool("java-17")
 class RestrictedWorkerIT {
+
+  /** Stands in for a cloud's config provider, which a worker finds only in the plugin's archive. */
+  private static final String PROVIDER = "com.example.SecretsProvider";
 
   private static final List<String> RELAYS = List.of("cdc", "polling");
 
@@ -68,17 +78,33 @@ class RestrictedWorkerIT {
 
   private Path archiveWithProvider() throws Exception {
     Path zip = Files.copy(CdcPipeline.archive(), files.resolve("plugin.zip"));
-    String name = SecretsProvider.class.getName();
     String top = "outbox-connect-%s".formatted(System.getProperty("outbox.version"));
     try (FileSystem archive = FileSystems.newFileSystem(zip);
-        var jar = new ZipOutputStream(Files.newOutputStream(archive.getPath(top, "provider.jar")));
-        InputStream code = SecretsProvider.class.getResourceAsStream("SecretsProvider.class")) {
-      jar.putNextEntry(new ZipEntry(name.replace('.', '/') + ".class"));
-      code.transferTo(jar);
+        var jar =
+            new ZipOutputStream(Files.newOutputStream(archive.getPath(top, "provider.jar")))) {
+      jar.putNextEntry(new ZipEntry(PROVIDER.replace('.', '/') + ".class"));
+      jar.write(providerClass());
       jar.putNextEntry(new ZipEntry("META-INF/services/" + ConfigProvider.class.getName()));
-      jar.write(name.getBytes(UTF_8));
+      jar.write(PROVIDER.getBytes(UTF_8));
     }
     return zip;
+  }
+
+  /** Builds an empty subclass of Kafka's provider, because the worker cannot load a test class. */
+  private static byte[] providerClass() {
+    ClassDesc parent = ClassDesc.of(DirectoryConfigProvider.class.getName());
+    return ClassFile.of()
+        .build(
+            ClassDesc.of(PROVIDER),
+            type ->
+                type.withVersion(ClassFile.JAVA_17_VERSION, 0)
+                    .withSuperclass(parent)
+                    .withMethodBody(
+                        INIT_NAME,
+                        MTD_void,
+                        ClassFile.ACC_PUBLIC,
+                        code ->
+                            code.aload(0).invokespecial(parent, INIT_NAME, MTD_void).return_()));
   }
 
   private ConnectorFile installAndRender(String name, String relay) throws Exception {
@@ -97,6 +123,7 @@ class RestrictedWorkerIT {
     ConnectCluster.Builder worker =
         ConnectCluster.builder()
             .connectVersion("3.7")
+            .java(Programs.onPath("java-17", "link this name to the program java of a JDK 17"))
             .pluginArchive(zip)
             // Connect's defaults, and what the service decides.
             .pluginDiscovery("hybrid_warn")
@@ -107,7 +134,7 @@ class RestrictedWorkerIT {
             .workerSetting("value.converter", "org.apache.kafka.connect.storage.StringConverter")
             .workerSetting("offset.flush.interval.ms", "5000")
             .workerSetting("config.providers", "secrets")
-            .workerSetting("config.providers.secrets.class", SecretsProvider.class.getName());
+            .workerSetting("config.providers.secrets.class", PROVIDER);
     for (String store : List.of("config", "offset", "status")) {
       worker.workerSetting(store + ".storage.topic", group + "-" + store);
     }

@@ -31,13 +31,12 @@ class WalMessageIT {
   @RegisterExtension
   static final CdcPipeline PIPELINE = new CdcPipeline(WalMessageIT::inAsciiLocale);
 
-  /** From Java 18 on, the JVM heeds the locale only if it is asked to. */
+  /** The JVM heeds the locale only if it is asked to. */
   private static EmbeddedStackBuilder inAsciiLocale(EmbeddedStackBuilder stack) {
-    String charset = Runtime.version().feature() < 18 ? "US-ASCII" : "COMPAT";
     return stack
         .environment("LANG", "C")
         .environment("LC_ALL", "C")
-        .environment("JAVA_TOOL_OPTIONS", "-Dfile.encoding=" + charset);
+        .environment("JAVA_TOOL_OPTIONS", "-Dfile.encoding=COMPAT");
   }
 
   @Test
@@ -52,9 +51,8 @@ class WalMessageIT {
     assertThat(relayed("emit")).isEqualTo(written);
     assertThat(relayed("append")).isEqualTo(written);
     assertThat(written)
-        .allSatisfy(
-            record ->
-                assertThat(record).startsWith(KEY).contains("Größe=ä€😀 \"", "map={\"ä\": 1.10}"));
+        .allSatisfy(record ->
+            assertThat(record).startsWith(KEY).contains("Größe=ä€😀 \"", "map={\"ä\": 1.10}"));
     assertThat(written.get(2)).contains("nur Text 日本");
     PIPELINE.awaitSettled();
     assertThat(PIPELINE.texts("SELECT DISTINCT aggregate_type FROM outbox")).containsOnly("append");
@@ -71,9 +69,8 @@ class WalMessageIT {
                 .toList());
     try (TopicReader reader = PIPELINE.reader(mode + ".events")) {
       return reader.await(PAYLOADS.size()).stream()
-          .map(
-              record ->
-                  TopicReader.key(record) + TopicReader.value(record) + TopicReader.content(record))
+          .map(record ->
+              TopicReader.key(record) + TopicReader.value(record) + TopicReader.content(record))
           .toList();
     }
   }

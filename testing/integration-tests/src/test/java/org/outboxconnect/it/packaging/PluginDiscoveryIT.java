@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PluginDiscoveryIT {
 
   private static final String OURS = System.getProperty("outbox.version");
-  private static final String DEBEZIUM = "3.7.1.Final";
+  private static final String DEBEZIUM = "3.8.0.Final";
   private static final String SMT = "org.outboxconnect.smt.";
   private static final String HEADERS = SMT + "OutboxHeaders";
   private static final String CONNECTOR = "io.debezium.connector.postgresql.PostgresConnector";
@@ -139,9 +139,8 @@ class PluginDiscoveryIT {
         .contains(
             new FoundPlugin(HEADERS, OURS, "classpath"),
             new FoundPlugin(HEADERS, OURS, PluginPath.location(folder)))
-        .anyMatch(
-            plugin ->
-                plugin.version().equals(PluginScan.LOADED) && plugin.location().contains("/libs/"));
+        .anyMatch(plugin ->
+            plugin.version().equals(PluginScan.LOADED) && plugin.location().contains("/libs/"));
     assertThat(pluginPath.sendThroughHeaderStep(connect)).contains("eventType=OrderPlaced");
   }
 

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FastPath {
 
-  static final String TESTED_DEBEZIUM = "3.7.1.Final";
+  static final String TESTED_DEBEZIUM = "3.8.0.Final";
 
   private static final Logger LOG = LoggerFactory.getLogger(FastPath.class);
   private static final String PACKAGE = FastPath.class.getPackageName() + ".fast.";

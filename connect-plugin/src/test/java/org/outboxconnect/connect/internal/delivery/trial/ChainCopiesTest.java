@@ -37,14 +37,14 @@ public class ChainCopiesTest {
     @Override
     public void configure(Map<String, ?> settings) {
       failsIn = settings.get("fails.in");
-      LIFE.add("configure on " + Thread.currentThread().getId());
+      LIFE.add("configure on " + Thread.currentThread().threadId());
       failIn("configure");
     }
 
     @Override
     public SourceRecord apply(SourceRecord record) {
       CALLS.incrementAndGet();
-      LIFE.add("apply on " + Thread.currentThread().getId());
+      LIFE.add("apply on " + Thread.currentThread().threadId());
       if (record.value() instanceof Struct row) {
         row.put("payload", "[" + row.get("payload") + "]");
         record.headers().addString("wrapped", "yes");
@@ -66,7 +66,7 @@ public class ChainCopiesTest {
 
     @Override
     public void close() {
-      LIFE.add("close on " + Thread.currentThread().getId());
+      LIFE.add("close on " + Thread.currentThread().threadId());
     }
   }
 

@@ -3,15 +3,11 @@ package org.outboxconnect.spring.it.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.spring.it.virtual.VirtualService.ORDERS;
 
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
@@ -19,12 +15,8 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** A service with {@code spring.threads.virtual.enabled}, in a JVM of its own on JDK 25. */
+/** A service with {@code spring.threads.virtual.enabled}, in a JVM of its own. */
 @Tag("extended")
-@EnabledIfEnvironmentVariable(
-    named = "JAVA25_HOME",
-    matches = ".+",
-    disabledReason = "needs JAVA25_HOME, which .ci/run extended sets")
 class VirtualThreadsIT {
 
   private final Servers.Database database = Servers.newDatabase();
@@ -70,9 +62,8 @@ class VirtualThreadsIT {
     for (Map.Entry<String, Object> property : properties().entrySet()) {
       command = command.option("-D" + property.getKey() + "=" + property.getValue());
     }
-    List<String> arguments = new ArrayList<>(command.arguments());
-    arguments.set(0, Path.of(System.getenv("JAVA25_HOME"), "bin", "java").toString());
-    return ChildProcess.start("service", arguments, Map.of(), folder.path(), folder.log("service"));
+    return ChildProcess.start(
+        "service", command.arguments(), Map.of(), folder.path(), folder.log("service"));
   }
 
   private Map<String, Object> properties() {
