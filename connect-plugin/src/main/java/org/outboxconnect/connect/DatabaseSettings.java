@@ -202,12 +202,11 @@ final class DatabaseSettings implements Endpoint {
     }
     settings
         .originals()
-        .forEach(
-            (key, value) -> {
-              if (value != null && OF_DRIVER.matcher(key).matches()) {
-                set.accept(key.substring(DRIVER_PREFIX.length()), value.toString());
-              }
-            });
+        .forEach((key, value) -> {
+          if (value != null && OF_DRIVER.matcher(key).matches()) {
+            set.accept(key.substring(DRIVER_PREFIX.length()), value.toString());
+          }
+        });
     return properties;
   }
 

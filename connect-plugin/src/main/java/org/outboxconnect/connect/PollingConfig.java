@@ -52,10 +52,9 @@ final class PollingConfig extends RelaySettings {
   PollingConfig(Map<String, String> settings) {
     super(CONFIG_DEF, settings);
     combinationErrors(settings)
-        .forEach(
-            (key, error) -> {
-              throw new ConfigException(error);
-            });
+        .forEach((key, error) -> {
+          throw new ConfigException(error);
+        });
   }
 
   /**
@@ -79,28 +78,24 @@ final class PollingConfig extends RelaySettings {
               DatabaseSettings.NAME_CONFIG,
               DatabaseSettings.USER_CONFIG)
           .filter(key -> settings.get(key) == null)
-          .forEach(
-              key ->
-                  errors.put(
-                      key,
-                      "Missing required configuration \"%s\" which has no default value."
-                          .formatted(key)));
+          .forEach(key ->
+              errors.put(
+                  key,
+                  "Missing required configuration \"%s\" which has no default value."
+                      .formatted(key)));
     } else if (url.strip().matches("(?s)(jdbc:)?postgres.*")) {
       errors.put(
           DatabaseSettings.URL_CONFIG,
           "database.url is not for PostgreSQL. [Hint: use database.hostname, database.port and database.dbname]");
     } else {
       settings.keySet().stream()
-          .filter(
-              key ->
-                  key.matches("database\\.(hostname|port|dbname|ssl.*)")
-                      && settings.get(key) != null)
-          .forEach(
-              key ->
-                  errors.put(
-                      key,
-                      "%s has no effect beside database.url. [Hint: remove it; the URL takes the address and the TLS settings]"
-                          .formatted(key)));
+          .filter(key ->
+              key.matches("database\\.(hostname|port|dbname|ssl.*)") && settings.get(key) != null)
+          .forEach(key ->
+              errors.put(
+                  key,
+                  "%s has no effect beside database.url. [Hint: remove it; the URL takes the address and the TLS settings]"
+                      .formatted(key)));
     }
     return errors;
   }
@@ -146,11 +141,10 @@ final class PollingConfig extends RelaySettings {
                     .toList()));
     if (settings.get(DatabaseSettings.URL_CONFIG) == null) {
       hints.keySet().removeIf(DatabaseSettings.OF_DRIVER.asMatchPredicate());
-      hints.replaceAll(
-          (key, hint) ->
-              key.startsWith(DatabaseSettings.DRIVER_PREFIX)
-                  ? "the relay sets this property itself; remove it, and use the database.* keys for the login and TLS"
-                  : hint);
+      hints.replaceAll((key, hint) ->
+          key.startsWith(DatabaseSettings.DRIVER_PREFIX)
+              ? "the relay sets this property itself; remove it, and use the database.* keys for the login and TLS"
+              : hint);
     }
     return hints;
   }

@@ -208,11 +208,10 @@ public final class PollingOutboxSource extends SourceConnector {
     PollingConfig.combinationErrors(given)
         .forEach((key, error) -> report(new Problem(key, error), result.configValues()));
     PollingConfig.unknownKeys(given)
-        .forEach(
-            (key, hint) ->
-                result
-                    .configValues()
-                    .add(new ConfigValue(key, null, List.of(), List.of("Unknown: " + hint))));
+        .forEach((key, hint) ->
+            result
+                .configValues()
+                .add(new ConfigValue(key, null, List.of(), List.of("Unknown: " + hint))));
     if (isValid(result)) {
       try {
         new PollingConfig(given).rules();

@@ -113,18 +113,16 @@ final class Interleaving {
   /** Pairs of an aggregate in which the later one came first, though the earlier was committed. */
   List<String> swapped() {
     List<String> swapped = new ArrayList<>();
-    events.forEach(
-        (earlier, one) ->
-            events.forEach(
-                (later, other) -> {
-                  boolean ordered =
-                      one.committed > 0
-                          && one.aggregate.equals(other.aggregate)
-                          && one.committed < other.inserted;
-                  if (ordered && other.relayed > 0 && one.relayed > other.relayed) {
-                    swapped.add(earlier + " after " + later);
-                  }
-                }));
+    events.forEach((earlier, one) ->
+        events.forEach((later, other) -> {
+          boolean ordered =
+              one.committed > 0
+                  && one.aggregate.equals(other.aggregate)
+                  && one.committed < other.inserted;
+          if (ordered && other.relayed > 0 && one.relayed > other.relayed) {
+            swapped.add(earlier + " after " + later);
+          }
+        }));
     return swapped;
   }
 
@@ -133,12 +131,10 @@ final class Interleaving {
     List<Told> all = events.values().stream().filter(event -> event.committed > 0).toList();
     return (int)
         all.stream()
-            .filter(
-                late ->
-                    all.stream()
-                        .anyMatch(
-                            other ->
-                                other.inserted > late.inserted && other.committed < late.committed))
+            .filter(late ->
+                all.stream()
+                    .anyMatch(other ->
+                        other.inserted > late.inserted && other.committed < late.committed))
             .count();
   }
 }

@@ -41,11 +41,10 @@ class MissingLibrariesTest {
     assertThat(connector.validate(settings).configValues())
         .filteredOn(value -> !value.errorMessages().isEmpty())
         .singleElement()
-        .satisfies(
-            value -> {
-              assertThat(value.name()).isEqualTo("connector.class");
-              assertThat(value.errorMessages().toString()).contains(library, "full archive");
-            });
+        .satisfies(value -> {
+          assertThat(value.name()).isEqualTo("connector.class");
+          assertThat(value.errorMessages().toString()).contains(library, "full archive");
+        });
   }
 
   /** Defines the plugin's classes itself, so that they cannot see the missing package. */

@@ -248,10 +248,9 @@ class PollingOutboxSourceIT {
   void should_keep_no_offsets() {
     assertThat(CONNECTOR.exactlyOnceSupport(settings())).isEqualTo(ExactlyOnceSupport.UNSUPPORTED);
     assertThat(CONNECTOR.alterOffsets(settings(), new HashMap<>())).isTrue();
-    assertThatThrownBy(
-            () ->
-                CONNECTOR.alterOffsets(
-                    settings(), Map.of(Map.of("table", "outbox"), Map.of("position", 1))))
+    assertThatThrownBy(() ->
+            CONNECTOR.alterOffsets(
+                settings(), Map.of(Map.of("table", "outbox"), Map.of("position", 1))))
         .isInstanceOf(ConnectException.class)
         .hasMessageContaining("published_at");
   }

@@ -342,12 +342,11 @@ class PollingOutboxTaskIT {
       assertThat(database.unpublished()).isEmpty();
 
       Throwable refusal =
-          catchThrowable(
-              () ->
-                  new PollingOutboxSource()
-                      .alterOffsets(
-                          database.settings(),
-                          Map.of(Map.of("table", "outbox"), Map.of("position", 0))));
+          catchThrowable(() ->
+              new PollingOutboxSource()
+                  .alterOffsets(
+                      database.settings(),
+                      Map.of(Map.of("table", "outbox"), Map.of("position", 0))));
       database.run(String.valueOf(refusal.getMessage()).replaceFirst(".*(UPDATE .*)]", "$1"));
 
       assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");

@@ -24,15 +24,14 @@ final class ProcessIdProxy implements AutoCloseable {
 
   /** Clients need {@code sslmode=disable}. */
   ProcessIdProxy(int serverPort) throws IOException {
-    start(
-        () -> {
-          while (true) {
-            Socket client = listener.accept();
-            Socket server = new Socket(loopback, serverPort);
-            start(() -> forwardRequests(client, server));
-            start(() -> forwardResponses(server, client));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket client = listener.accept();
+        Socket server = new Socket(loopback, serverPort);
+        start(() -> forwardRequests(client, server));
+        start(() -> forwardResponses(server, client));
+      }
+    });
   }
 
   /** Each job ends with an IOException when its socket closes. */

@@ -19,10 +19,9 @@ class ComposeFileTest {
 
     assertThat(ports)
         .isNotEmpty()
-        .allSatisfy(
-            list ->
-                assertThat(list)
-                    .allSatisfy(port -> assertThat(port.textValue()).startsWith("127.0.0.1:")));
+        .allSatisfy(list ->
+            assertThat(list)
+                .allSatisfy(port -> assertThat(port.textValue()).startsWith("127.0.0.1:")));
   }
 
   @Test

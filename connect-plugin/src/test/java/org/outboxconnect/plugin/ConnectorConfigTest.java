@@ -73,11 +73,10 @@ class ConnectorConfigTest {
       for (MatchResult reference : REFERENCE.matcher(value).results().toList()) {
         assertThat(providers).contains(reference.group(1));
         assertThat(reference.group(2))
-            .matches(
-                name ->
-                    name.matches(worker.get("config.providers.env.param.allowlist.pattern"))
-                        || name.startsWith(
-                            worker.get("config.providers.dir.param.allowed.paths") + ":"));
+            .matches(name ->
+                name.matches(worker.get("config.providers.env.param.allowlist.pattern"))
+                    || name.startsWith(
+                        worker.get("config.providers.dir.param.allowed.paths") + ":"));
       }
     }
   }
@@ -125,10 +124,9 @@ class ConnectorConfigTest {
         .containsEntry("transforms." + steps.get(0) + ".type", "org.outboxconnect.smt.OutboxGuard")
         .doesNotContainKey("transforms." + steps.get(0) + ".predicate"); // it sees all changes
     assertThat(steps.subList(1, steps.size()))
-        .allSatisfy(
-            step ->
-                assertThat(config)
-                    .containsEntry("transforms." + step + ".predicate", "isOutboxInsert"));
+        .allSatisfy(step ->
+            assertThat(config)
+                .containsEntry("transforms." + step + ".predicate", "isOutboxInsert"));
     assertThat(config)
         .containsEntry("predicates", "isOutboxInsert")
         .containsEntry("predicates.isOutboxInsert.type", "org.outboxconnect.smt.IsOutboxInsert");

@@ -60,7 +60,8 @@ class ConnectorPresetsPageTest {
 
       `outbox-polling-no-overrides.json` is the same without the `producer.override` keys.
 
-      %s""";
+      %s\
+      """;
 
   @Test
   void should_equal_the_committed_page() throws IOException {
@@ -78,14 +79,13 @@ class ConnectorPresetsPageTest {
     Map<String, String> own = new LinkedHashMap<>();
     List<String> shared = new ArrayList<>();
     settings("outbox-polling.json")
-        .forEach(
-            (key, value) -> {
-              if (value.equals(base.get(key)) && !pollingReasons.containsKey(key)) {
-                shared.add(code(key));
-              } else {
-                own.put(key, code(value));
-              }
-            });
+        .forEach((key, value) -> {
+          if (value.equals(base.get(key)) && !pollingReasons.containsKey(key)) {
+            shared.add(code(key));
+          } else {
+            own.put(key, code(value));
+          }
+        });
     return TEMPLATE.formatted(
         REASONS,
         table(cdcValues(base), ShippedFiles.texts(reasons.path("cdc"))),
@@ -118,12 +118,11 @@ class ConnectorPresetsPageTest {
       String preset = variant.file().replaceAll("outbox-cdc-|\\.json", "");
       variant
           .changes()
-          .forEach(
-              (key, value) ->
-                  cells.merge(
-                      key,
-                      preset + ": " + (value == null ? "not set" : code(value)),
-                      (first, next) -> first + "<br>" + next));
+          .forEach((key, value) ->
+              cells.merge(
+                  key,
+                  preset + ": " + (value == null ? "not set" : code(value)),
+                  (first, next) -> first + "<br>" + next));
     }
     return cells;
   }
@@ -134,9 +133,8 @@ class ConnectorPresetsPageTest {
         .as("keys with a reason. [Hint: give each key of the files one entry in %s]", REASONS)
         .containsExactlyInAnyOrderElementsOf(values.keySet());
     StringBuilder table = new StringBuilder("| Key | Value | Why |\n|---|---|---|\n");
-    reasons.forEach(
-        (key, why) ->
-            table.append("| %s | %s | %s |\n".formatted(code(key), values.get(key), why)));
+    reasons.forEach((key, why) ->
+        table.append("| %s | %s | %s |\n".formatted(code(key), values.get(key), why)));
     return table.toString();
   }
 

@@ -75,13 +75,12 @@ class ConnectorVariantTest {
     Map<String, String> expected = members("outbox-cdc.json");
     variant
         .changes()
-        .forEach(
-            (key, value) -> {
-              expected.remove(key);
-              if (value != null) {
-                expected.put(key, value);
-              }
-            });
+        .forEach((key, value) -> {
+          expected.remove(key);
+          if (value != null) {
+            expected.put(key, value);
+          }
+        });
 
     assertThat(members(variant.file())).containsExactlyInAnyOrderEntriesOf(expected);
   }

@@ -60,13 +60,12 @@ class ServiceManifestIT {
 
     assertThat(plugins)
         .isNotEmpty()
-        .allSatisfy(
-            plugin -> {
-              assertThat(plugin).isPublic().isAssignableTo(Versioned.class);
-              assertThat(plugin.getConstructor().newInstance())
-                  .extracting(instance -> ((Versioned) instance).version())
-                  .isEqualTo(System.getProperty("outbox.version"));
-            });
+        .allSatisfy(plugin -> {
+          assertThat(plugin).isPublic().isAssignableTo(Versioned.class);
+          assertThat(plugin.getConstructor().newInstance())
+              .extracting(instance -> ((Versioned) instance).version())
+              .isEqualTo(System.getProperty("outbox.version"));
+        });
   }
 
   private static List<String> manifest(Path jar, Class<?> type) throws IOException {

@@ -65,12 +65,11 @@ final class ShippedFiles {
     Map<String, Object> members =
         new ObjectMapper()
             .convertValue(object, new TypeReference<LinkedHashMap<String, Object>>() {});
-    members.forEach(
-        (key, value) -> {
-          if (!(value instanceof String)) {
-            throw new AssertionError("[%s] is no text".formatted(key));
-          }
-        });
+    members.forEach((key, value) -> {
+      if (!(value instanceof String)) {
+        throw new AssertionError("[%s] is no text".formatted(key));
+      }
+    });
     return new ObjectMapper()
         .convertValue(object, new TypeReference<LinkedHashMap<String, String>>() {});
   }

@@ -77,7 +77,8 @@ class EventRouterChainTest {
     String members =
         """
         {"__outbox.id": "a", "__outbox.eventId": "b", "__outbox.createdAt": "c",
-         "outboxReplayId": "d", "outboxReplayFor": "e", "other": "f"}""";
+         "outboxReplayId": "d", "outboxReplayFor": "e", "other": "f"}\
+        """;
 
     SourceRecord routed =
         router.apply(

@@ -45,13 +45,12 @@ class EventRouterTrapsTest {
           .readTree(CONNECTOR.toFile())
           .get("config")
           .properties()
-          .forEach(
-              setting -> {
-                if (setting.getKey().startsWith(prefix)) {
-                  settings.put(
-                      setting.getKey().substring(prefix.length()), setting.getValue().asText());
-                }
-              });
+          .forEach(setting -> {
+            if (setting.getKey().startsWith(prefix)) {
+              settings.put(
+                  setting.getKey().substring(prefix.length()), setting.getValue().asText());
+            }
+          });
     } catch (IOException e) {
       throw new AssertionError(e);
     }

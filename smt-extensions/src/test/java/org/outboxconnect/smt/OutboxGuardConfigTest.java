@@ -48,14 +48,13 @@ class OutboxGuardConfigTest {
     assertThat(validated)
         .filteredOn(one -> !one.errorMessages().isEmpty())
         .singleElement()
-        .satisfies(
-            one -> {
-              assertThat(one.name()).isEqualTo(key);
-              assertThat(one.errorMessages()).first().asString().contains(message);
-              if (!message.matches("(Value|String) must be.*|Not a number.*|Expected value .*")) {
-                assertThat(one.errorMessages()).first().asString().contains("[Hint: ");
-              }
-            });
+        .satisfies(one -> {
+          assertThat(one.name()).isEqualTo(key);
+          assertThat(one.errorMessages()).first().asString().contains(message);
+          if (!message.matches("(Value|String) must be.*|Not a number.*|Expected value .*")) {
+            assertThat(one.errorMessages()).first().asString().contains("[Hint: ");
+          }
+        });
     assertThatThrownBy(() -> guard(Map.of(key, value)))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining(key);
@@ -130,9 +129,8 @@ class OutboxGuardConfigTest {
   @ParameterizedTest
   @ValueSource(strings = {"${aggregate_type}.events", "${aggregate_type}", "a_${aggregate_type}"})
   void should_refuse_two_listed_types_when_kafka_takes_their_topics_for_the_same(String pattern) {
-    assertThatThrownBy(
-            () ->
-                guard(Map.of("aggregate.types", "order_item,order.item", "topic.pattern", pattern)))
+    assertThatThrownBy(() ->
+            guard(Map.of("aggregate.types", "order_item,order.item", "topic.pattern", pattern)))
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll(
             "aggregate.types", "topics of [order.item] and [order_item] collide", "[Hint: ");
@@ -145,11 +143,10 @@ class OutboxGuardConfigTest {
     OutboxGuard<SourceRecord> guard = guard(settings);
 
     assertThat(List.of("order.item", "order_item"))
-        .allSatisfy(
-            type -> {
-              SourceRecord record = anOutboxInsert().with("aggregate_type", type).build();
-              assertThat(guard.apply(record)).isSameAs(record);
-            });
+        .allSatisfy(type -> {
+          SourceRecord record = anOutboxInsert().with("aggregate_type", type).build();
+          assertThat(guard.apply(record)).isSameAs(record);
+        });
   }
 
   @ParameterizedTest

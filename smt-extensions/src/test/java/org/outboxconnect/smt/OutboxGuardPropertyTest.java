@@ -109,19 +109,17 @@ class OutboxGuardPropertyTest {
                 mostly("42", text()),
                 mostly("OrderPlaced", text()),
                 mostly("{\"total\": 1.10}", longText()))
-            .as(
-                (id, type, key, event, payload) ->
-                    anOutboxInsert()
-                        .with("id", id)
-                        .with("aggregate_type", type)
-                        .with("aggregate_id", key)
-                        .with("event_type", event)
-                        .with("payload", payload));
+            .as((id, type, key, event, payload) ->
+                anOutboxInsert()
+                    .with("id", id)
+                    .with("aggregate_type", type)
+                    .with("aggregate_id", key)
+                    .with("event_type", event)
+                    .with("payload", payload));
     // No flatMap: jqwik would cache a new generator for each row and search all of them each time.
     return Combinators.combine(texts, headers(), createdAt(), given())
-        .as(
-            (row, headers, at, given) ->
-                withHeaders(row.with("headers", headers).with("created_at", at).build(), given));
+        .as((row, headers, at, given) ->
+            withHeaders(row.with("headers", headers).with("created_at", at).build(), given));
   }
 
   private static SourceRecord withHeaders(SourceRecord row, Map<String, String> headers) {

@@ -163,13 +163,12 @@ class OutboxGuardRecordsTest {
                     "4096"));
 
         String words =
-            LogCapture.of(
-                () -> {
-                  SourceRecord quarantined = guard.apply(record);
-                  assertThat(quarantined.topic()).isEqualTo("outbox.quarantine");
-                  assertThat(QuarantinedRecords.header(quarantined, "outbox.reason"))
-                      .doesNotContain(marked);
-                });
+            LogCapture.of(() -> {
+              SourceRecord quarantined = guard.apply(record);
+              assertThat(quarantined.topic()).isEqualTo("outbox.quarantine");
+              assertThat(QuarantinedRecords.header(quarantined, "outbox.reason"))
+                  .doesNotContain(marked);
+            });
 
         assertThat(words).isNotEmpty().doesNotContain(marked);
       }

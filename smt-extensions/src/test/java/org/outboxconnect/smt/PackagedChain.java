@@ -36,12 +36,11 @@ final class PackagedChain {
     guardSettings.putAll(settings);
     guard.configure(guardSettings);
     Map<String, String> headerSettings = packaged("transforms.headers.");
-    settings.forEach(
-        (key, value) -> {
-          if (new OutboxHeaders<>().config().names().contains(key)) {
-            headerSettings.put(key, value);
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (new OutboxHeaders<>().config().names().contains(key)) {
+        headerSettings.put(key, value);
+      }
+    });
     headers.configure(headerSettings);
     predicate.configure(packaged("predicates.isOutboxInsert."));
     router.configure(packaged("transforms.outbox."));

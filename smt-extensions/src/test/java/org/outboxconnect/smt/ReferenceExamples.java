@@ -115,12 +115,11 @@ final class ReferenceExamples {
             .findFirst()
             .orElseThrow();
     Map<String, String> settings = new HashMap<>();
-    connector.forEach(
-        (key, value) -> {
-          if (key.startsWith(prefix)) {
-            settings.put(key.substring(prefix.length()), value);
-          }
-        });
+    connector.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        settings.put(key.substring(prefix.length()), value);
+      }
+    });
     settings.remove("type");
     settings.remove("predicate");
     return settings;

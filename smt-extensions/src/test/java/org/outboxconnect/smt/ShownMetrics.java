@@ -30,12 +30,11 @@ final class ShownMetrics implements AutoCloseable {
     Map<String, Object> counts = new TreeMap<>();
     worker
         .metrics()
-        .forEach(
-            (name, metric) -> {
-              if (name.group().equals("plugins")) {
-                counts.put(title(name), metric.metricValue());
-              }
-            });
+        .forEach((name, metric) -> {
+          if (name.group().equals("plugins")) {
+            counts.put(title(name), metric.metricValue());
+          }
+        });
     return counts;
   }
 

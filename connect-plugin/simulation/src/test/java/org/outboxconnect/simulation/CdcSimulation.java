@@ -385,9 +385,8 @@ final class CdcSimulation {
     broker.set("order", Access.UNAVAILABLE);
     writers.commitValidEvent("order");
     writers.commitValidEvent("invoice");
-    runUntil(
-        () ->
-            ledger.outstanding().stream().allMatch(event -> event.aggregateType().equals("order")));
+    runUntil(() ->
+        ledger.outstanding().stream().allMatch(event -> event.aggregateType().equals("order")));
     repairTopics();
   }
 

@@ -108,9 +108,8 @@ enum Defect {
         if (call.is(HeldStore.class, "failed")) {
           return ((List<HeldStore.Failed>) call.proceed())
               .stream()
-                  .map(
-                      each ->
-                          new HeldStore.Failed(each.sequence(), 0, each.reason(), each.attempts()))
+                  .map(each ->
+                      new HeldStore.Failed(each.sequence(), 0, each.reason(), each.attempts()))
                   .toList();
         }
       }

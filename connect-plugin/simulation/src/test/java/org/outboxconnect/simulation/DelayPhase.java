@@ -143,12 +143,11 @@ final class DelayPhase {
     committedNanos.entrySet().stream()
         .filter(waiting -> !disruption.excuses(waiting.getKey()))
         .min(Comparator.comparingLong(Map.Entry::getValue))
-        .ifPresent(
-            oldest ->
-                Ledger.require(
-                    schedule.nanos() - oldest.getValue() <= LIMIT_NANOS,
-                    "%s has waited for more than 15 seconds beside %s",
-                    oldest.getKey(),
-                    disruption));
+        .ifPresent(oldest ->
+            Ledger.require(
+                schedule.nanos() - oldest.getValue() <= LIMIT_NANOS,
+                "%s has waited for more than 15 seconds beside %s",
+                oldest.getKey(),
+                disruption));
   }
 }

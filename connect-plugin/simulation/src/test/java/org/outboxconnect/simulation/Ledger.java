@@ -134,9 +134,8 @@ final class Ledger {
       undelivered.keySet().stream()
           .takeWhile(earlier -> !earlier.equals(event))
           .filter(earlier -> earlier.aggregate().equals(event.aggregate()))
-          .forEach(
-              earlier ->
-                  require(mayBeOvertaken.contains(earlier), "%s has overtaken %s", event, earlier));
+          .forEach(earlier ->
+              require(mayBeOvertaken.contains(earlier), "%s has overtaken %s", event, earlier));
       undelivered.remove(event);
     }
   }

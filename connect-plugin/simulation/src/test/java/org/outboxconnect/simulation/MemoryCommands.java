@@ -51,15 +51,13 @@ record MemoryCommands(MemoryServer server) {
   }
 
   private void resolve(String id, UnaryOperator<Tables.HeldRow> change, Consumer<Tables> ofRow) {
-    server.update(
-        tables -> {
-          tables.operatorChanges++;
-          ofRow.accept(tables);
-          tables.held.replaceAll(
-              (sequence, row) ->
-                  row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
-          tables.held.values().removeIf(Objects::isNull);
-        });
+    server.update(tables -> {
+      tables.operatorChanges++;
+      ofRow.accept(tables);
+      tables.held.replaceAll((sequence, row) ->
+          row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
+      tables.held.values().removeIf(Objects::isNull);
+    });
   }
 
   private HeldStore.Discard discardOf(Tables.HeldRow row) {

@@ -101,24 +101,21 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     Map<Long, Long> highestRank = new HashMap<>();
     Set<Long> misplaced = new HashSet<>();
     rows()
-        .forEach(
-            (place, row) -> {
-              long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
-              long rank =
-                  row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
-              rankOfPlace.put(place, rank);
-              highestRank.put(row.aggregate(), Math.max(soFar, rank));
-              if (rank < soFar) {
-                misplaced.add(row.aggregate());
-              }
-            });
-    store.server.update(
-        tables ->
-            rankOfPlace.keySet().stream()
-                .filter(place -> misplaced.contains(tables.held.get(place).aggregate()))
-                .sorted(Comparator.comparingLong(rankOfPlace::get))
-                .toList()
-                .forEach(place -> tables.held.put(++tables.lastHeld, tables.held.remove(place))));
+        .forEach((place, row) -> {
+          long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
+          long rank = row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
+          rankOfPlace.put(place, rank);
+          highestRank.put(row.aggregate(), Math.max(soFar, rank));
+          if (rank < soFar) {
+            misplaced.add(row.aggregate());
+          }
+        });
+    store.server.update(tables ->
+        rankOfPlace.keySet().stream()
+            .filter(place -> misplaced.contains(tables.held.get(place).aggregate()))
+            .sorted(Comparator.comparingLong(rankOfPlace::get))
+            .toList()
+            .forEach(place -> tables.held.put(++tables.lastHeld, tables.held.remove(place))));
   }
 
   @Override
@@ -197,17 +194,13 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   public List<Failed> failed() throws SQLException {
     List<Failed> failed = new ArrayList<>();
     rows()
-        .forEach(
-            (sequence, row) -> {
-              if (row.refusal().isCurrent()) {
-                failed.add(
-                    new Failed(
-                        sequence,
-                        row.aggregate(),
-                        row.failure().reason(),
-                        row.failure().attempts()));
-              }
-            });
+        .forEach((sequence, row) -> {
+          if (row.refusal().isCurrent()) {
+            failed.add(
+                new Failed(
+                    sequence, row.aggregate(), row.failure().reason(), row.failure().attempts()));
+          }
+        });
     return failed;
   }
 
@@ -219,21 +212,19 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     NavigableMap<Long, HeldRow> rows = rows();
     return Optional.ofNullable(rows.get(sequence))
         .filter(row -> row.state() == HeldState.PARKED)
-        .filter(
-            row ->
-                rows.headMap(sequence).values().stream()
-                    .noneMatch(earlier -> earlier.aggregate() == row.aggregate()))
-        .map(
-            row ->
-                new Row(
-                    sequence,
-                    false,
-                    row.aggregate(),
-                    row.topic(),
-                    row.state(),
-                    "public",
-                    "outbox",
-                    row.columns()));
+        .filter(row ->
+            rows.headMap(sequence).values().stream()
+                .noneMatch(earlier -> earlier.aggregate() == row.aggregate()))
+        .map(row ->
+            new Row(
+                sequence,
+                false,
+                row.aggregate(),
+                row.topic(),
+                row.state(),
+                "public",
+                "outbox",
+                row.columns()));
   }
 
   @Override
@@ -241,12 +232,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     if (!updates.isEmpty()) {
       store
           .connected()
-          .update(
-              tables ->
-                  updates.forEach(
-                      update ->
-                          tables.held.computeIfPresent(
-                              update.sequence(), (same, row) -> row.in(update.reason().state()))));
+          .update(tables ->
+              updates.forEach(update ->
+                  tables.held.computeIfPresent(
+                      update.sequence(), (same, row) -> row.in(update.reason().state()))));
     }
   }
 
@@ -256,13 +245,11 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         topicsOf(row -> row.refusal().isCurrent()).contains(topic)
             ? Refusal.HOLDS_TOPIC
             : Refusal.OF_EVENT;
-    store.server.update(
-        tables ->
-            tables.held.computeIfPresent(
-                sequence,
-                (same, row) ->
-                    row.failedWith(
-                        cause, row.state() == HeldState.PARKED ? row.refusal() : refusal)));
+    store.server.update(tables ->
+        tables.held.computeIfPresent(
+            sequence,
+            (same, row) ->
+                row.failedWith(cause, row.state() == HeldState.PARKED ? row.refusal() : refusal)));
   }
 
   @Override
@@ -270,12 +257,11 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     if (!sequences.isEmpty()) {
       store
           .connected()
-          .update(
-              tables ->
-                  sequences.stream()
-                      .map(tables.held::remove)
-                      .filter(Objects::nonNull)
-                      .forEach(row -> tables.settle(row.id(), row.rowPosition())));
+          .update(tables ->
+              sequences.stream()
+                  .map(tables.held::remove)
+                  .filter(Objects::nonNull)
+                  .forEach(row -> tables.settle(row.id(), row.rowPosition())));
     }
   }
 }

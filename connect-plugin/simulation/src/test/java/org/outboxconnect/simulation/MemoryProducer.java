@@ -204,11 +204,10 @@ final class MemoryProducer {
   void acknowledge() {
     if (!isTransactional) {
       nextOfAnyPartition(sent -> sent.state == State.APPENDED)
-          .ifPresent(
-              sent -> {
-                sent.state = State.ACKNOWLEDGED;
-                report(sent);
-              });
+          .ifPresent(sent -> {
+            sent.state = State.ACKNOWLEDGED;
+            report(sent);
+          });
     }
   }
 

@@ -57,15 +57,13 @@ record MemorySettleStore(MemoryServer server, int serverStarts, Schedule schedul
   public boolean tidy() throws SQLException {
     if (!isLocked() && !server.tables().unsettled.isEmpty()) {
       Set<Integer> running = server.snapshot().running();
-      server.update(
-          tables ->
-              tables
-                  .unsettled
-                  .entrySet()
-                  .removeIf(
-                      row ->
-                          !running.contains(row.getValue().intValue())
-                              && trySettling(row.getKey(), tables)));
+      server.update(tables ->
+          tables
+              .unsettled
+              .entrySet()
+              .removeIf(row ->
+                  !running.contains(row.getValue().intValue())
+                      && trySettling(row.getKey(), tables)));
     }
     return false;
   }

@@ -39,11 +39,9 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
         && server.slot() != null
         && stored.confirmedLsn() >= server.slot().confirmedLsn()) {
       long confirmed = Math.max(stored.confirmedLsn(), lsn);
-      server.update(
-          tables ->
-              tables.baseline =
-                  new Tables.StoredBaseline(
-                      stored.position(), stored.publicationVersion(), confirmed));
+      server.update(tables ->
+          tables.baseline =
+              new Tables.StoredBaseline(stored.position(), stored.publicationVersion(), confirmed));
     }
   }
 

@@ -159,14 +159,13 @@ final class MemoryStore implements CdcStore, Catalog {
   @Override
   public HeldStore takeHeld(String installation, String session) throws SQLException {
     connected()
-        .update(
-            tables -> {
-              tables.heldSession = session;
-              if (server.slot() != null) {
-                tables.discards.removeIf(discard -> discard.lsn() < server.savedRestartLsn());
-              }
-              tables.discards.removeIf(discard -> discard.lsn() > server.endOfWal());
-            });
+        .update(tables -> {
+          tables.heldSession = session;
+          if (server.slot() != null) {
+            tables.discards.removeIf(discard -> discard.lsn() < server.savedRestartLsn());
+          }
+          tables.discards.removeIf(discard -> discard.lsn() > server.endOfWal());
+        });
     return new MemoryHeldStore(this, session);
   }
 

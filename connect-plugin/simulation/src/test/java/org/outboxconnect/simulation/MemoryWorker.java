@@ -129,20 +129,18 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     } else if (config.requiresExactlyOnce() && !producer.isEmpty()) {
       producer
           .commitTransaction()
-          .ifPresent(
-              offset -> {
-                task.commitTransaction();
-                store(offset);
-              });
+          .ifPresent(offset -> {
+            task.commitTransaction();
+            store(offset);
+          });
     } else if (interruptsNextBatch) {
       interruptsNextBatch = false;
       run(() -> task.pollAndFail(InterruptedPoll::new));
     } else {
-      run(
-          () -> {
-            thread.begin(task.poll());
-            thread.send(task, surroundings.link);
-          });
+      run(() -> {
+        thread.begin(task.poll());
+        thread.send(task, surroundings.link);
+      });
     }
   }
 
@@ -424,11 +422,10 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     schedule.note("stop the task: " + cause);
     flushOffsets();
     threads.clear();
-    call(
-        () -> {
-          thread.cancelIfBlocked(task, surroundings.link);
-          task.stop();
-        });
+    call(() -> {
+      thread.cancelIfBlocked(task, surroundings.link);
+      task.stop();
+    });
     for (int left = schedule.between(0, 3); left > 0; left--) {
       transmit();
     }

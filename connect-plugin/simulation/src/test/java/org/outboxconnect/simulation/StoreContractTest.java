@@ -384,9 +384,8 @@ abstract class StoreContractTest {
         () -> {
           changes.addAll(stream.poll());
           return changes.stream()
-              .anyMatch(
-                  change ->
-                      Position.of(change).lsn() >= end && change.topic().endsWith("heartbeat"));
+              .anyMatch(change ->
+                  Position.of(change).lsn() >= end && change.topic().endsWith("heartbeat"));
         });
     return changes.stream().filter(change -> !change.topic().endsWith("heartbeat")).toList();
   }

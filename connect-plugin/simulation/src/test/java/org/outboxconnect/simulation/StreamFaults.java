@@ -47,12 +47,11 @@ record StreamFaults(MemoryServer server, Schedule schedule) {
       apply(
           isPublished ? "repair the publication" : "break the publication",
           () ->
-              server.update(
-                  tables -> {
-                    tables.isPublished = isPublished;
-                    tables.hasPartialColumns = schedule.chance(50);
-                    tables.publicationVersion++;
-                  }));
+              server.update(tables -> {
+                tables.isPublished = isPublished;
+                tables.hasPartialColumns = schedule.chance(50);
+                tables.publicationVersion++;
+              }));
     }
   }
 

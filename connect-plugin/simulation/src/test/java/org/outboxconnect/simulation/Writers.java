@@ -81,11 +81,10 @@ final class Writers {
         transientIds.stream()
             .skip(Math.max(0, transientIds.size() - 6))
             .filter(id -> !server.tables().outbox.containsKey(id))
-            .filter(
-                id ->
-                    open.stream()
-                        .flatMap(writer -> writer.events.stream())
-                        .noneMatch(each -> each.rowId().equals(id)))
+            .filter(id ->
+                open.stream()
+                    .flatMap(writer -> writer.events.stream())
+                    .noneMatch(each -> each.rowId().equals(id)))
             .toList();
     if (!free.isEmpty() && schedule.chance(40)) {
       return event.withRowId(schedule.oneOf(free));

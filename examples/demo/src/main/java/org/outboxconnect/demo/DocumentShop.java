@@ -37,15 +37,13 @@ final class DocumentShop extends Shop implements AutoCloseable {
   static @Nullable DocumentShop start(DemoOptions options) {
     return options
         .documentStore()
-        .map(
-            name ->
-                ServiceLoader.load(DocumentStore.Provider.class)
-                    .findFirst()
-                    .orElseThrow(
-                        () ->
-                            new DemoException(
-                                "This copy of the demo has no document stores. [Hint: run ./demo.sh in a clone of the repository]"))
-                    .start(name))
+        .map(name ->
+            ServiceLoader.load(DocumentStore.Provider.class)
+                .findFirst()
+                .orElseThrow(() ->
+                    new DemoException(
+                        "This copy of the demo has no document stores. [Hint: run ./demo.sh in a clone of the repository]"))
+                .start(name))
         .map(DocumentShop::new)
         .orElse(null);
   }
@@ -63,14 +61,13 @@ final class DocumentShop extends Shop implements AutoCloseable {
   Session<ConsumerRecords<String, String>> openHandler(Deduplication forSql) {
     AtomicLong position = new AtomicLong();
     return records ->
-        records.forEach(
-            record ->
-                store.apply(
-                    new DocumentStore.Entry(
-                        Shipments.eventId(record).toString(),
-                        record.key(),
-                        Order.versionIn(record.value()),
-                        position.incrementAndGet())));
+        records.forEach(record ->
+            store.apply(
+                new DocumentStore.Entry(
+                    Shipments.eventId(record).toString(),
+                    record.key(),
+                    Order.versionIn(record.value()),
+                    position.incrementAndGet())));
   }
 
   @Override
@@ -139,9 +136,8 @@ final class DocumentShop extends Shop implements AutoCloseable {
     Map<String, Long> highest = new HashMap<>();
     return store.entries(DocumentStore.SHIPMENTS).stream()
         .sorted(Comparator.comparingLong(DocumentStore.Entry::position))
-        .filter(
-            effect ->
-                highest.merge(effect.orderId(), effect.version(), Math::max) > effect.version())
+        .filter(effect ->
+            highest.merge(effect.orderId(), effect.version(), Math::max) > effect.version())
         .count();
   }
 

@@ -62,13 +62,12 @@ final class Latencies {
    */
   Histogram histogram() {
     Histogram histogram = new Histogram(3);
-    pollNanos.forEach(
-        (event, polled) -> {
-          Long committed = commitNanos.get(event);
-          if (committed != null) {
-            histogram.recordValue(Math.max(0, TimeUnit.NANOSECONDS.toMicros(polled - committed)));
-          }
-        });
+    pollNanos.forEach((event, polled) -> {
+      Long committed = commitNanos.get(event);
+      if (committed != null) {
+        histogram.recordValue(Math.max(0, TimeUnit.NANOSECONDS.toMicros(polled - committed)));
+      }
+    });
     return histogram;
   }
 }

@@ -13,7 +13,8 @@ final class OneTableDatabase extends PostgresDemoDatabase {
       """
       CREATE TABLE inbox (
         consumer text, message_id uuid, received_at timestamptz DEFAULT now(),
-        PRIMARY KEY (consumer, message_id))""";
+        PRIMARY KEY (consumer, message_id))\
+      """;
 
   private OneTableDatabase(PostgresServer server, String password) {
     super(server, password, RelayKind.CDC);

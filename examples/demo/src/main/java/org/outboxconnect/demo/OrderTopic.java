@@ -32,16 +32,15 @@ final class OrderTopic implements AutoCloseable {
 
   /** The offset behind the last record, per partition. */
   Map<TopicPartition, Long> end() {
-    return get(
-        () -> {
-          Map<TopicPartition, OffsetSpec> latest =
-              admin.describeTopics(List.of(NAME)).allTopicNames().get().values().stream()
-                  .flatMap(topic -> topic.partitions().stream())
-                  .map(partition -> new TopicPartition(NAME, partition.partition()))
-                  .collect(Collectors.toMap(Function.identity(), p -> OffsetSpec.latest()));
-          return admin.listOffsets(latest).all().get().entrySet().stream()
-              .collect(Collectors.toMap(Map.Entry::getKey, OrderTopic::offset));
-        });
+    return get(() -> {
+      Map<TopicPartition, OffsetSpec> latest =
+          admin.describeTopics(List.of(NAME)).allTopicNames().get().values().stream()
+              .flatMap(topic -> topic.partitions().stream())
+              .map(partition -> new TopicPartition(NAME, partition.partition()))
+              .collect(Collectors.toMap(Function.identity(), p -> OffsetSpec.latest()));
+      return admin.listOffsets(latest).all().get().entrySet().stream()
+          .collect(Collectors.toMap(Map.Entry::getKey, OrderTopic::offset));
+    });
   }
 
   @Override

@@ -62,7 +62,8 @@ class DemoIT {
         UNION ALL SELECT 'publication ' || pubname FROM pg_publication
         UNION ALL SELECT 'function ' || proname FROM pg_proc WHERE oid >= 16384
         UNION ALL SELECT 'trigger ' || tgname FROM pg_trigger
-        UNION ALL SELECT 'group ' || rolname FROM pg_roles WHERE oid >= 16384 AND NOT rolcanlogin""";
+        UNION ALL SELECT 'group ' || rolname FROM pg_roles WHERE oid >= 16384 AND NOT rolcanlogin\
+        """;
     List<String> found = new ArrayList<>();
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(objects)) {

@@ -14,9 +14,8 @@ class OrderTest {
     Map<String, Integer> versions = new HashMap<>();
     IntStream.range(0, 1000)
         .mapToObj(Order::ofEvent)
-        .forEach(
-            order ->
-                assertThat(order.version()).isEqualTo(versions.merge(order.id(), 1, Integer::sum)));
+        .forEach(order ->
+            assertThat(order.version()).isEqualTo(versions.merge(order.id(), 1, Integer::sum)));
     assertThat(versions).hasSize(Order.ORDERS);
   }
 

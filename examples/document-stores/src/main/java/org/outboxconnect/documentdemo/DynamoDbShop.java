@@ -45,21 +45,17 @@ public final class DynamoDbShop implements DocumentStore {
 
   /** With the key {@code entry}. */
   public static void createTable(DynamoDbClient client, String name) {
-    client.createTable(
-        table ->
-            table
-                .tableName(name)
-                .billingMode(BillingMode.PAY_PER_REQUEST)
-                .attributeDefinitions(
-                    AttributeDefinition.builder()
-                        .attributeName("entry")
-                        .attributeType(ScalarAttributeType.S)
-                        .build())
-                .keySchema(
-                    KeySchemaElement.builder()
-                        .attributeName("entry")
-                        .keyType(KeyType.HASH)
-                        .build()));
+    client.createTable(table ->
+        table
+            .tableName(name)
+            .billingMode(BillingMode.PAY_PER_REQUEST)
+            .attributeDefinitions(
+                AttributeDefinition.builder()
+                    .attributeName("entry")
+                    .attributeType(ScalarAttributeType.S)
+                    .build())
+            .keySchema(
+                KeySchemaElement.builder().attributeName("entry").keyType(KeyType.HASH).build()));
   }
 
   @Override
@@ -101,9 +97,8 @@ public final class DynamoDbShop implements DocumentStore {
         .items()
         .stream()
         .map(item -> requireNonNull(item.get("entry")).s().split(" ", -1))
-        .map(
-            parts ->
-                new Entry(parts[0], parts[1], Long.parseLong(parts[2]), Long.parseLong(parts[3])))
+        .map(parts ->
+            new Entry(parts[0], parts[1], Long.parseLong(parts[2]), Long.parseLong(parts[3])))
         .toList();
   }
 

@@ -56,12 +56,11 @@ public final class FirestoreShop implements DocumentStore {
   @Override
   public void write(Entry change, OutboxEvent event) {
     awaitCommit(
-        firestore.runTransaction(
-            transaction -> {
-              outbox.append(transaction, event);
-              create(transaction, ORDERS, change);
-              return true;
-            }));
+        firestore.runTransaction(transaction -> {
+          outbox.append(transaction, event);
+          create(transaction, ORDERS, change);
+          return true;
+        }));
   }
 
   /**
@@ -81,24 +80,22 @@ public final class FirestoreShop implements DocumentStore {
   @Override
   public void apply(Entry effect) {
     Calls.await(
-        firestore.runTransaction(
-            transaction ->
-                inbox.apply(
-                    transaction,
-                    UUID.fromString(effect.eventId()),
-                    () -> create(transaction, SHIPMENTS, effect))));
+        firestore.runTransaction(transaction ->
+            inbox.apply(
+                transaction,
+                UUID.fromString(effect.eventId()),
+                () -> create(transaction, SHIPMENTS, effect))));
   }
 
   @Override
   public List<Entry> entries(String collection) {
     return Calls.await(firestore.collection(collection).get()).getDocuments().stream()
-        .map(
-            entry ->
-                new Entry(
-                    requireNonNull(entry.getString("event")),
-                    requireNonNull(entry.getString("order")),
-                    requireNonNull(entry.getLong("version")),
-                    requireNonNull(entry.getLong("position"))))
+        .map(entry ->
+            new Entry(
+                requireNonNull(entry.getString("event")),
+                requireNonNull(entry.getString("order")),
+                requireNonNull(entry.getLong("version")),
+                requireNonNull(entry.getLong("position"))))
         .toList();
   }
 

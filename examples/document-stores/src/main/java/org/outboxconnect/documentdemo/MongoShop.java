@@ -45,12 +45,11 @@ final class MongoShop implements DocumentStore {
   public void write(Entry change, OutboxEvent event) {
     MongoCollection<Entry> orders = database.getCollection(ORDERS, Entry.class);
     try (ClientSession session = client.startSession()) {
-      session.withTransaction(
-          () -> {
-            orders.insertOne(session, change);
-            outbox.append(session, event);
-            return true;
-          });
+      session.withTransaction(() -> {
+        orders.insertOne(session, change);
+        outbox.append(session, event);
+        return true;
+      });
     }
   }
 
@@ -58,14 +57,12 @@ final class MongoShop implements DocumentStore {
   public void apply(Entry effect) {
     MongoCollection<Entry> shipments = database.getCollection(SHIPMENTS, Entry.class);
     try (ClientSession session = client.startSession()) {
-      session.withTransaction(
-          () -> {
-            if (inbox.record(session, UUID.fromString(effect.eventId()))
-                == InboxOutcome.FIRST_TIME) {
-              shipments.insertOne(session, effect);
-            }
-            return true;
-          });
+      session.withTransaction(() -> {
+        if (inbox.record(session, UUID.fromString(effect.eventId())) == InboxOutcome.FIRST_TIME) {
+          shipments.insertOne(session, effect);
+        }
+        return true;
+      });
     }
   }
 

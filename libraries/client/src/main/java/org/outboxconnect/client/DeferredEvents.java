@@ -36,7 +36,8 @@ public final class DeferredEvents implements AutoCloseable {
   private static final String BLOCK_COMMIT =
       """
       DECLARE outbox_deferred CURSOR WITH HOLD FOR SELECT pg_catalog.concat(
-        'this transaction has sent records that wait for the flush of JPA, so it must not commit on its connection; commit through Spring, or set outbox.lock-aggregates=true')::boolean""";
+        'this transaction has sent records that wait for the flush of JPA, so it must not commit on its connection; commit through Spring, or set outbox.lock-aggregates=true')::boolean\
+      """;
 
   /**
    * Keeps the number of entries in a setting of the transaction. A rollback to a savepoint restores
@@ -48,7 +49,8 @@ public final class DeferredEvents implements AutoCloseable {
   private static final String EXCHANGE_COUNT =
       """
       SELECT EXISTS (SELECT FROM pg_catalog.pg_cursors WHERE name = 'outbox_deferred'),
-        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int, %s"""
+        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int, %s\
+      """
           .formatted(STORE_COUNT);
 
   private final OutboxWriter writer;
@@ -95,12 +97,11 @@ public final class DeferredEvents implements AutoCloseable {
       Queries.execute(connection, "CLOSE outbox_deferred");
     }
     Batch batch = new Batch(connection);
-    entries.read(
-        (index, entry) -> {
-          if (!discarded.get(index)) {
-            batch.add(entry);
-          }
-        });
+    entries.read((index, entry) -> {
+      if (!discarded.get(index)) {
+        batch.add(entry);
+      }
+    });
     batch.write();
   }
 

@@ -206,15 +206,9 @@ final class EventColumns implements Serializable {
 
   List<OutboxWriter.Row> rows() {
     return IntStream.range(0, ids.length)
-        .mapToObj(
-            i ->
-                new OutboxWriter.Row(
-                    ids[i],
-                    aggregateTypes[i],
-                    aggregateIds[i],
-                    eventTypes[i],
-                    payloads[i],
-                    headers[i]))
+        .mapToObj(i ->
+            new OutboxWriter.Row(
+                ids[i], aggregateTypes[i], aggregateIds[i], eventTypes[i], payloads[i], headers[i]))
         .toList();
   }
 

@@ -31,7 +31,8 @@ final class InboxChecks {
   private static final String TABLE_IDENTITY =
       """
       pg_catalog.concat_ws(' ', pg_catalog.pg_postmaster_start_time(), pg_catalog.current_database(),
-        'inbox'::regclass::oid, pg_catalog.pg_relation_filenode('inbox'))""";
+        'inbox'::regclass::oid, pg_catalog.pg_relation_filenode('inbox'))\
+      """;
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final String ABORT =

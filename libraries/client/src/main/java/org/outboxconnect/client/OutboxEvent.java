@@ -205,9 +205,8 @@ public final class OutboxEvent {
    */
   public OutboxEvent withDefaultHeaders(Map<String, String> defaults) {
     Map<String, String> all = new LinkedHashMap<>(headers);
-    defaults.forEach(
-        (name, value) ->
-            all.putIfAbsent(requireNonNull(name, "name"), requireNonNull(value, name)));
+    defaults.forEach((name, value) ->
+        all.putIfAbsent(requireNonNull(name, "name"), requireNonNull(value, name)));
     return with(payload, all);
   }
 

@@ -26,22 +26,20 @@ class AggregateLockIT {
         Connection other = database.begin()) {
       writer.append(first, event("42", "First"));
       CompletableFuture<Void> waiting =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  writer.appendAll(second, List.of(event("41", "Unrelated"), event("42", "Third")));
-                  second.commit();
-                } catch (SQLException e) {
-                  throw new AssertionError(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              writer.appendAll(second, List.of(event("41", "Unrelated"), event("42", "Third")));
+              second.commit();
+            } catch (SQLException e) {
+              throw new AssertionError(e);
+            }
+          });
       await()
-          .until(
-              () ->
-                  database
-                      .value(
-                          "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
-                      .equals("1"));
+          .until(() ->
+              database
+                  .value(
+                      "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                  .equals("1"));
       writer.append(other, event("43", "Unrelated"));
       other.commit();
       writer.append(first, event("42", "Second"));

@@ -85,11 +85,10 @@ class BinaryPayloadTest {
             all -> all.add("schema", new byte[] {0, 0, 0, 7}), "with a binary value",
             all -> all.add("schema", null), "without a value",
             all -> all.add("schema", new byte[] {'a'}).add("schema", new byte[] {'b'}), "twice")
-        .forEach(
-            (change, problem) ->
-                assertThatThrownBy(() -> anEvent().payload("x", adding(change)).build())
-                    .isInstanceOf(InvalidEventException.class)
-                    .hasMessageContaining("header [schema] " + problem));
+        .forEach((change, problem) ->
+            assertThatThrownBy(() -> anEvent().payload("x", adding(change)).build())
+                .isInstanceOf(InvalidEventException.class)
+                .hasMessageContaining("header [schema] " + problem));
   }
 
   @Test

@@ -92,16 +92,15 @@ class CallsIT {
 
   @Test
   void should_come_in_the_order_of_the_calls_across_lists_and_single_events() throws SQLException {
-    commit(
-        connection -> {
-          writer.append(connection, typed("0"));
-          writer.appendAll(connection, numbered(1, 100));
-          writer.append(connection, typed("100"));
-          writer.appendAll(connection, List.of());
-          writer.appendAll(connection, numbered(101, 103));
-          writer.appendAll(connection, numbered(103, 500));
-          writer.append(connection, typed("500"));
-        });
+    commit(connection -> {
+      writer.append(connection, typed("0"));
+      writer.appendAll(connection, numbered(1, 100));
+      writer.append(connection, typed("100"));
+      writer.appendAll(connection, List.of());
+      writer.appendAll(connection, numbered(101, 103));
+      writer.appendAll(connection, numbered(103, 500));
+      writer.append(connection, typed("500"));
+    });
 
     assertThat(relayed())
         .containsExactlyElementsOf(
@@ -111,21 +110,20 @@ class CallsIT {
   @Test
   void should_forget_what_came_after_a_savepoint_and_nothing_else_when_rolled_back_to_it()
       throws SQLException {
-    commit(
-        connection -> {
-          writer.append(connection, typed("before"));
-          Savepoint outer = connection.setSavepoint();
-          writer.appendAll(connection, numbered(0, 50));
-          Savepoint inner = connection.setSavepoint();
-          writer.append(connection, typed("inner"));
-          connection.releaseSavepoint(inner); // goes with the outer one all the same
-          connection.rollback(outer);
-          writer.append(connection, typed("between"));
-          Savepoint kept = connection.setSavepoint();
-          writer.append(connection, typed("released"));
-          connection.releaseSavepoint(kept);
-          writer.append(connection, typed("after"));
-        });
+    commit(connection -> {
+      writer.append(connection, typed("before"));
+      Savepoint outer = connection.setSavepoint();
+      writer.appendAll(connection, numbered(0, 50));
+      Savepoint inner = connection.setSavepoint();
+      writer.append(connection, typed("inner"));
+      connection.releaseSavepoint(inner); // goes with the outer one all the same
+      connection.rollback(outer);
+      writer.append(connection, typed("between"));
+      Savepoint kept = connection.setSavepoint();
+      writer.append(connection, typed("released"));
+      connection.releaseSavepoint(kept);
+      writer.append(connection, typed("after"));
+    });
 
     assertThat(relayed()).containsExactly("before", "between", "released", "after");
     assertThat(rows()).isEqualTo("4");
@@ -134,16 +132,15 @@ class CallsIT {
   @Test
   void should_go_on_after_an_error_when_the_application_rolls_back_to_a_savepoint()
       throws SQLException {
-    commit(
-        connection -> {
-          writer.append(connection, typed("before"));
-          Savepoint savepoint = connection.setSavepoint();
-          writer.append(connection, typed("gone"));
-          assertThatThrownBy(() -> execute(connection, "SELECT 1 / 0"))
-              .isInstanceOf(SQLException.class);
-          connection.rollback(savepoint);
-          writer.append(connection, typed("after"));
-        });
+    commit(connection -> {
+      writer.append(connection, typed("before"));
+      Savepoint savepoint = connection.setSavepoint();
+      writer.append(connection, typed("gone"));
+      assertThatThrownBy(() -> execute(connection, "SELECT 1 / 0"))
+          .isInstanceOf(SQLException.class);
+      connection.rollback(savepoint);
+      writer.append(connection, typed("after"));
+    });
 
     assertThat(relayed()).containsExactly("before", "after");
   }

@@ -117,14 +117,12 @@ class DriverSettingsIT {
     }
     try (WireTap wire = new WireTap(database.server().port());
         Connection connection = tapped(wire, "")) {
-      assertThatThrownBy(
-              () ->
-                  new Flights(wire, false)
-                      .assertOneWithBegin(
-                          () -> {
-                            writer.append(connection, anEvent().build());
-                            writer.append(connection, anEvent().build());
-                          }))
+      assertThatThrownBy(() ->
+              new Flights(wire, false)
+                  .assertOneWithBegin(() -> {
+                    writer.append(connection, anEvent().build());
+                    writer.append(connection, anEvent().build());
+                  }))
           .isInstanceOf(AssertionError.class);
     }
   }

@@ -106,15 +106,14 @@ class InboxApplyIT {
     UUID other = UUID.randomUUID();
     try (Connection connection = database.begin()) {
       effect(connection, other);
-      assertThatThrownBy(
-              () ->
-                  inbox.apply(
-                      connection,
-                      message,
-                      (same, id) -> {
-                        effect(same, id);
-                        throw new IOException("no");
-                      }))
+      assertThatThrownBy(() ->
+              inbox.apply(
+                  connection,
+                  message,
+                  (same, id) -> {
+                    effect(same, id);
+                    throw new IOException("no");
+                  }))
           .isInstanceOf(IOException.class)
           .hasMessage("no")
           .hasNoSuppressedExceptions();
@@ -195,15 +194,14 @@ class InboxApplyIT {
   void should_refuse_to_end_the_transaction_when_the_handler_wants_to(String deed)
       throws SQLException {
     try (Connection connection = database.begin()) {
-      assertThatThrownBy(
-              () ->
-                  inbox.apply(
-                      connection,
-                      message,
-                      (same, id) -> {
-                        effect(same, id);
-                        end(same, deed);
-                      }))
+      assertThatThrownBy(() ->
+              inbox.apply(
+                  connection,
+                  message,
+                  (same, id) -> {
+                    effect(same, id);
+                    end(same, deed);
+                  }))
           .isInstanceOf(EndedTransactionException.class)
           .hasMessageContainingAll("the handler called ", "[Hint: do not commit");
       assertThat(inbox.apply(connection, message, InboxApplyIT::effect)).isEqualTo(FIRST_TIME);
@@ -241,16 +239,15 @@ class InboxApplyIT {
   @ParameterizedTest
   @ValueSource(strings = {"COMMIT", "ROLLBACK"})
   void should_say_so_when_the_handler_ends_the_transaction_by_a_statement(String statement) {
-    assertThatThrownBy(
-            () ->
-                inbox.apply(
-                    database.dataSource(),
-                    message,
-                    (connection, id) -> {
-                      try (Statement sql = connection.createStatement()) {
-                        sql.execute(statement);
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            inbox.apply(
+                database.dataSource(),
+                message,
+                (connection, id) -> {
+                  try (Statement sql = connection.createStatement()) {
+                    sql.execute(statement);
+                  }
+                }))
         .isInstanceOf(EndedTransactionException.class)
         .hasMessageContainingAll("the handler has ended the transaction", "[Hint: do not commit");
   }
@@ -297,15 +294,14 @@ class InboxApplyIT {
     int[] calls = {0};
     SQLException conflict = new SQLException("serialization failure", "40001");
 
-    assertThatThrownBy(
-            () ->
-                inbox.apply(
-                    database.dataSource(),
-                    message,
-                    (connection, id) -> {
-                      calls[0]++;
-                      throw conflict;
-                    }))
+    assertThatThrownBy(() ->
+            inbox.apply(
+                database.dataSource(),
+                message,
+                (connection, id) -> {
+                  calls[0]++;
+                  throw conflict;
+                }))
         .isSameAs(conflict);
     assertThat(calls[0]).isEqualTo(10);
     assertThat(effects()).isEmpty();
@@ -317,13 +313,12 @@ class InboxApplyIT {
         "CREATE TABLE strict (id uuid UNIQUE DEFERRABLE INITIALLY DEFERRED);"
             + "INSERT INTO strict VALUES ('%s')".formatted(message));
 
-    assertThatThrownBy(
-            () ->
-                inbox.apply(
-                    database.dataSource(),
-                    message,
-                    (connection, id) ->
-                        execute(connection, "INSERT INTO strict VALUES ('%s')".formatted(id))))
+    assertThatThrownBy(() ->
+            inbox.apply(
+                database.dataSource(),
+                message,
+                (connection, id) ->
+                    execute(connection, "INSERT INTO strict VALUES ('%s')".formatted(id))))
         .isInstanceOf(SQLException.class)
         .hasFieldOrPropertyWithValue("SQLState", "23505");
     assertThat(inbox.apply(database.dataSource(), message, InboxApplyIT::effect))
@@ -339,14 +334,13 @@ class InboxApplyIT {
     config.setAutoCommit(autoCommit);
     try (HikariDataSource pool = new HikariDataSource(config)) {
       assertThat(inbox.apply(pool, message, InboxApplyIT::effect)).isEqualTo(FIRST_TIME);
-      assertThatThrownBy(
-              () ->
-                  inbox.apply(
-                      pool,
-                      UUID.randomUUID(),
-                      (connection, id) -> {
-                        throw new IOException();
-                      }))
+      assertThatThrownBy(() ->
+              inbox.apply(
+                  pool,
+                  UUID.randomUUID(),
+                  (connection, id) -> {
+                    throw new IOException();
+                  }))
           .isInstanceOf(IOException.class);
       try (Connection connection = pool.getConnection()) {
         assertThat(connection.getAutoCommit()).isEqualTo(autoCommit);

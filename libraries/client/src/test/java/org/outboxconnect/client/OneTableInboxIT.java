@@ -30,7 +30,8 @@ class OneTableInboxIT {
         CREATE TABLE inbox (consumer text, message_id uuid, received_at timestamptz DEFAULT now(),
           PRIMARY KEY (consumer, message_id));
         GRANT INSERT, SELECT ON inbox TO %1$s;
-        CREATE TABLE effects (id uuid); GRANT INSERT ON effects TO %1$s"""
+        CREATE TABLE effects (id uuid); GRANT INSERT ON effects TO %1$s\
+        """
             .formatted(database.service()));
   }
 

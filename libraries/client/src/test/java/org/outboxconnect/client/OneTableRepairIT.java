@@ -80,7 +80,8 @@ class OneTableRepairIT {
           superuser,
           """
           CREATE ROLE owner LOGIN REPLICATION PASSWORD 'secret'; CREATE ROLE my_service LOGIN PASSWORD 'secret';
-          CREATE ROLE deputy LOGIN PASSWORD 'secret' IN ROLE owner""");
+          CREATE ROLE deputy LOGIN PASSWORD 'secret' IN ROLE owner\
+          """);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -240,17 +241,16 @@ class OneTableRepairIT {
           .atMost(PATIENCE)
           .until(() -> !all("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty());
       Future<?> between =
-          threads.submit(
-              () -> {
-                try (Connection waiting = connect("owner")) {
-                  do {
-                    TestDatabase.execute(
-                        waiting, "SELECT pg_advisory_unlock_all(), pg_advisory_lock" + lock);
-                  } while (!"t".equals(one("SELECT pubinsert FROM pg_publication")));
-                  older.commit();
-                }
-                return null;
-              });
+          threads.submit(() -> {
+            try (Connection waiting = connect("owner")) {
+              do {
+                TestDatabase.execute(
+                    waiting, "SELECT pg_advisory_unlock_all(), pg_advisory_lock" + lock);
+              } while (!"t".equals(one("SELECT pubinsert FROM pg_publication")));
+              older.commit();
+            }
+            return null;
+          });
       turn.commit();
       between.get();
       repair.get();
@@ -307,10 +307,9 @@ class OneTableRepairIT {
     write(writer, 0, 20_000);
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                !all("SELECT 1 FROM pg_locks WHERE relation = 'outbox'::regclass AND mode = 'ShareUpdateExclusiveLock'")
-                    .isEmpty());
+        .until(() ->
+            !all("SELECT 1 FROM pg_locks WHERE relation = 'outbox'::regclass AND mode = 'ShareUpdateExclusiveLock'")
+                .isEmpty());
 
     repair();
 
@@ -419,7 +418,8 @@ class OneTableRepairIT {
         CREATE TABLE odd PARTITION OF outbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) PARTITION BY HASH (id);
         CREATE TABLE "Odd rows" PARTITION OF odd FOR VALUES WITH (MODULUS 1, REMAINDER 0);
         GRANT INSERT, DELETE, SELECT (id) ON outbox TO my_service;
-        ALTER PUBLICATION outbox SET (publish_via_partition_root = true)""");
+        ALTER PUBLICATION outbox SET (publish_via_partition_root = true)\
+        """);
     repair();
     write(writer, 0, 40);
     assertThat(stayed()).isZero();
@@ -508,11 +508,10 @@ class OneTableRepairIT {
   }
 
   private Future<?> startRepair() {
-    return threads.submit(
-        () -> {
-          repair();
-          return null;
-        });
+    return threads.submit(() -> {
+      repair();
+      return null;
+    });
   }
 
   /** The versions of the catalog rows that the repair can change, and the slot's position. */
@@ -522,7 +521,8 @@ class OneTableRepairIT {
         SELECT concat(ARRAY(SELECT xmin FROM pg_publication), ARRAY(SELECT xmin FROM pg_publication_rel),
           ARRAY(SELECT xmin FROM pg_description WHERE classoid = 'pg_publication'::regclass),
           ARRAY(SELECT xmin FROM pg_attribute WHERE attrelid = 'outbox'::regclass),
-          ARRAY(SELECT confirmed_flush_lsn FROM pg_replication_slots))""");
+          ARRAY(SELECT confirmed_flush_lsn FROM pg_replication_slots))\
+        """);
   }
 
   private String comment() throws SQLException {

@@ -434,7 +434,8 @@ class OneTableWriterIT {
     database.execute(
         """
         ALTER TABLE outbox ADD position bigserial; GRANT USAGE ON outbox_position_seq TO PUBLIC;
-        ALTER TABLE outbox RENAME TO "It's \\ %s ""odd""?\"""");
+        ALTER TABLE outbox RENAME TO "It's \\ %s ""odd""?\"\
+        """);
     OutboxWriter odd =
         OutboxWriter.builder().oneTable().table("\"It's \\ %s \"\"odd\"\"?\"").build();
     try (Connection connection = database.begin()) {
@@ -492,7 +493,8 @@ class OneTableWriterIT {
     database.execute(
         """
         CREATE TABLE second PARTITION OF outbox FOR VALUES IN ('1') PARTITION BY LIST (event_type);
-        CREATE TABLE rest PARTITION OF second DEFAULT""");
+        CREATE TABLE rest PARTITION OF second DEFAULT\
+        """);
     if (!hasSlot) {
       database.execute(DROP_SLOT);
     }
@@ -501,11 +503,10 @@ class OneTableWriterIT {
         Connection owner = database.beginAsOwner()) {
       TestDatabase.execute(owner, change);
       FutureTask<Void> write =
-          new FutureTask<>(
-              () -> {
-                route.write(ofMode, service, numbered(0, 2));
-                return null;
-              });
+          new FutureTask<>(() -> {
+            route.write(ofMode, service, numbered(0, 2));
+            return null;
+          });
       new Thread(write).start();
       await().until(() -> !database.query(WAITING_FOR_PARTITION).isEmpty());
       owner.commit();
@@ -518,14 +519,13 @@ class OneTableWriterIT {
     String alter = "ALTER TABLE rest SET UNLOGGED";
     String create = "CREATE UNLOGGED TABLE newer PARTITION OF second FOR VALUES IN ('1')";
     return Stream.of(Route.values())
-        .flatMap(
-            route ->
-                Stream.of(
-                    arguments(route, OutboxMode.TRANSIENT, true, alter),
-                    arguments(route, OutboxMode.TRANSIENT, true, create),
-                    arguments(route, OutboxMode.RETAINED, true, alter),
-                    arguments(route, OutboxMode.RETAINED, true, create),
-                    arguments(route, OutboxMode.RETAINED, false, alter)));
+        .flatMap(route ->
+            Stream.of(
+                arguments(route, OutboxMode.TRANSIENT, true, alter),
+                arguments(route, OutboxMode.TRANSIENT, true, create),
+                arguments(route, OutboxMode.RETAINED, true, alter),
+                arguments(route, OutboxMode.RETAINED, true, create),
+                arguments(route, OutboxMode.RETAINED, false, alter)));
   }
 
   @ParameterizedTest
@@ -580,11 +580,10 @@ class OneTableWriterIT {
       new Thread(detach).start();
       await().until(() -> database.query(waiting).size() == 1);
       FutureTask<Void> write =
-          new FutureTask<>(
-              () -> {
-                retaining.appendAll(service, numbered(1, 2));
-                return null;
-              });
+          new FutureTask<>(() -> {
+            retaining.appendAll(service, numbered(1, 2));
+            return null;
+          });
       new Thread(write).start();
       await().until(() -> database.query(waiting).size() == 2);
       reader.commit();
@@ -595,19 +594,17 @@ class OneTableWriterIT {
   }
 
   private static FutureTask<Void> detachSecond() {
-    return new FutureTask<>(
-        () -> {
-          database.execute("ALTER TABLE outbox DETACH PARTITION second CONCURRENTLY");
-          return null;
-        });
+    return new FutureTask<>(() -> {
+      database.execute("ALTER TABLE outbox DETACH PARTITION second CONCURRENTLY");
+      return null;
+    });
   }
 
   static Stream<Arguments> routesAndModes() {
     return Stream.of(Route.values())
-        .flatMap(
-            route ->
-                Stream.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED)
-                    .map(mode -> arguments(route, mode)));
+        .flatMap(route ->
+            Stream.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED)
+                .map(mode -> arguments(route, mode)));
   }
 
   @Test
@@ -632,7 +629,8 @@ class OneTableWriterIT {
         CREATE TABLE first PARTITION OF outbox FOR VALUES IN ('0');
         GRANT INSERT, DELETE, SELECT (id) ON outbox TO %s;
         ALTER PUBLICATION outbox SET (publish_via_partition_root = true);
-        ALTER PUBLICATION outbox ADD TABLE outbox"""
+        ALTER PUBLICATION outbox ADD TABLE outbox\
+        """
             .formatted(database.service()));
   }
 

@@ -39,7 +39,8 @@ class OutboxWriterIT {
   private static final String ARRAY_FORM_ONLY =
       """
       GRANT USAGE ON SCHEMA outbox_connect TO %1$s;
-      GRANT EXECUTE ON FUNCTION outbox_write(uuid[], text[], text[], text[], text[], text[]) TO %1$s""";
+      GRANT EXECUTE ON FUNCTION outbox_write(uuid[], text[], text[], text[], text[], text[]) TO %1$s\
+      """;
 
   private final OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
 
@@ -224,12 +225,11 @@ class OutboxWriterIT {
   @Test
   void should_tell_to_run_the_migrations_when_the_function_is_missing() throws SQLException {
     try (Connection connection = database.begin()) {
-      assertThatThrownBy(
-              () ->
-                  OutboxWriter.builder()
-                      .table("nowhere.outbox")
-                      .build()
-                      .append(connection, anEvent().build()))
+      assertThatThrownBy(() ->
+              OutboxWriter.builder()
+                  .table("nowhere.outbox")
+                  .build()
+                  .append(connection, anEvent().build()))
           .isInstanceOf(MissingSchemaException.class)
           .hasMessageContaining("has no function \"nowhere\".\"outbox_write\"");
       connection.rollback();

@@ -238,10 +238,9 @@ class OutboxWriterRefusalsTest {
     String json = "{  \"a\"  :  \"%s\\u20ac\"  }";
 
     assertThatSent(anEvent().payloadJson(json.formatted("x".repeat(899_988))));
-    assertThatThrownBy(
-            () ->
-                writer.append(
-                    connection, anEvent().payloadJson(json.formatted("x".repeat(899_989))).build()))
+    assertThatThrownBy(() ->
+            writer.append(
+                connection, anEvent().payloadJson(json.formatted("x".repeat(899_989))).build()))
         .isInstanceOf(InvalidEventException.class)
         .hasMessageContainingAll(
             "payload has 900001 bytes", "more than the limit of 900000", "send a reference");

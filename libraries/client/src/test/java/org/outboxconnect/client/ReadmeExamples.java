@@ -123,11 +123,10 @@ final class ReadmeExamples {
             .dataSource(pool) // with 33 connections
             .schema("outbox_connect")
             .parallelKeys(32)
-            .handler(
-                (connection, message) -> {
-                  payments.charge(message.key(), message.id().toString());
-                  ship(connection, message);
-                })
+            .handler((connection, message) -> {
+              payments.charge(message.key(), message.id().toString());
+              ship(connection, message);
+            })
             .build();
     // sample: end
     return consumer;

@@ -74,16 +74,15 @@ class ReadmeExamplesIT {
     UUID eventId = UUID.randomUUID();
     List<String> calls = new ArrayList<>();
 
-    assertThatThrownBy(
-            () ->
-                ReadmeExamples.charge(
-                    database.dataSource(),
-                    eventId,
-                    "42",
-                    (order, key) -> {
-                      calls.add(key);
-                      throw new IllegalStateException("answer lost");
-                    }))
+    assertThatThrownBy(() ->
+            ReadmeExamples.charge(
+                database.dataSource(),
+                eventId,
+                "42",
+                (order, key) -> {
+                  calls.add(key);
+                  throw new IllegalStateException("answer lost");
+                }))
         .hasMessage("answer lost");
     for (int delivery = 0; delivery < 2; delivery++) {
       ReadmeExamples.charge(

@@ -82,11 +82,9 @@ class ServerRefusalIT {
   void should_be_needed_because_the_driver_shows_values_when_the_table_refuses()
       throws SQLException {
     try (Connection connection = database.connect()) {
-      assertThatThrownBy(
-              () ->
-                  execute(
-                      connection,
-                      "SELECT strict_write('order', '%s', 'Paid', '{}')".formatted(SECRET)))
+      assertThatThrownBy(() ->
+              execute(
+                  connection, "SELECT strict_write('order', '%s', 'Paid', '{}')".formatted(SECRET)))
           .hasMessageContaining(SECRET);
     }
   }
@@ -226,7 +224,8 @@ class ServerRefusalIT {
         ALTER TABLE guarded ENABLE ROW LEVEL SECURITY;
         GRANT INSERT ON guarded TO stranger;
         CREATE FUNCTION note(uuid) RETURNS void LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO public.guarded VALUES ($1)';
-        ALTER FUNCTION note OWNER TO stranger""");
+        ALTER FUNCTION note OWNER TO stranger\
+        """);
 
     for (String rowSecurity : List.of("on", "off")) {
       database.execute("ALTER FUNCTION note SET row_security = " + rowSecurity);

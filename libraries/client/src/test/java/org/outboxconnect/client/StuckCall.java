@@ -38,14 +38,13 @@ final class StuckCall implements AutoCloseable {
     TestDatabase.execute(holder, "SELECT pg_advisory_lock(4711)");
     pid = pid(connection);
     this.call =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                call.run(connection);
-              } catch (SQLException e) {
-                throw new CompletionException(e);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try {
+            call.run(connection);
+          } catch (SQLException e) {
+            throw new CompletionException(e);
+          }
+        });
   }
 
   /** Lets events and business rows of that name wait. To be called once for a database. */

@@ -63,11 +63,10 @@ class TraceContextIT {
     OutboxWriter writer =
         OutboxWriter.builder()
             .mode(mode)
-            .traceContext(
-                () -> {
-                  asked.incrementAndGet();
-                  return Map.of("traceparent", TRACEPARENT, "baggage", "tenant=a");
-                })
+            .traceContext(() -> {
+              asked.incrementAndGet();
+              return Map.of("traceparent", TRACEPARENT, "baggage", "tenant=a");
+            })
             .build();
     List<OutboxEvent> events =
         List.of(

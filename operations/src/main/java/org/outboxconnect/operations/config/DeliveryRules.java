@@ -75,13 +75,12 @@ final class DeliveryRules {
       setup
           .model
           .parkingObstacle()
-          .ifPresent(
-              obstacle ->
-                  setup.error(
-                      "cannot-park",
-                      setup.model.ruleKey("on.violation"),
-                      "this connector cannot park events, because " + obstacle,
-                      "remove that cause, or set it to fail or quarantine"));
+          .ifPresent(obstacle ->
+              setup.error(
+                  "cannot-park",
+                  setup.model.ruleKey("on.violation"),
+                  "this connector cannot park events, because " + obstacle,
+                  "remove that cause, or set it to fail or quarantine"));
     }
   }
 

@@ -124,20 +124,17 @@ final class FilterRules {
     setup
         .model
         .transform(Plugin.ROUTER)
-        .ifPresent(
-            router ->
-                RouterRules.OUR_COLUMNS
-                    .keySet()
-                    .forEach(key -> needed.add(setup.value(router.key(key)))));
+        .ifPresent(router ->
+            RouterRules.OUR_COLUMNS
+                .keySet()
+                .forEach(key -> needed.add(setup.value(router.key(key)))));
     for (String key : setup.config.keySet()) {
       if (key.matches("column\\.((in|ex)clude\\.list|mask\\..*|truncate\\..*)")
           && !setup.value(key).isEmpty()) {
         boolean harmsEvents =
             needed.stream()
-                .anyMatch(
-                    column ->
-                        matchesColumn(setup, key, table, column)
-                            != key.equals("column.include.list"));
+                .anyMatch(column ->
+                    matchesColumn(setup, key, table, column) != key.equals("column.include.list"));
         setup.report(
             harmsEvents,
             "columns-altered",

@@ -63,16 +63,15 @@ final class KeyRules {
           key,
           "Connect accepts only strings, numbers and booleans. [Hint: write a list as one string with commas]");
     }
-    setup.config.forEach(
-        (key, value) -> {
-          if (Secrets.isSecret(key) && Secrets.isPlain(key, value)) {
-            setup.warn(
-                "secret-in-plain-text",
-                key,
-                "the REST API and the config topic expose it",
-                "use a config provider, such as ${dir:/etc/outbox/secrets:db-password}");
-          }
-        });
+    setup.config.forEach((key, value) -> {
+      if (Secrets.isSecret(key) && Secrets.isPlain(key, value)) {
+        setup.warn(
+            "secret-in-plain-text",
+            key,
+            "the REST API and the config topic expose it",
+            "use a config provider, such as ${dir:/etc/outbox/secrets:db-password}");
+      }
+    });
   }
 
   static void checkUnknownClass(Setup setup) {
@@ -110,13 +109,12 @@ final class KeyRules {
         }
         Stream.of("database.hostname", "database.user", "database.dbname", "topic.prefix")
             .filter(key -> !setup.has(key))
-            .forEach(
-                key ->
-                    setup.error(
-                        "key-missing",
-                        key,
-                        "Debezium 2.0 and later do not start without it",
-                        "set it"));
+            .forEach(key ->
+                setup.error(
+                    "key-missing",
+                    key,
+                    "Debezium 2.0 and later do not start without it",
+                    "set it"));
         checkSpelling(setup);
       }
     }
@@ -132,13 +130,11 @@ final class KeyRules {
     settings.keySet().removeIf(setup::isReference);
     definition
         .configKeys()
-        .forEach(
-            (key, declared) -> {
-              if (setup.isReference(key)
-                  && (!declared.hasDefault() || ADDRESS_KEYS.contains(key))) {
-                settings.put(key, "provided");
-              }
-            });
+        .forEach((key, declared) -> {
+          if (setup.isReference(key) && (!declared.hasDefault() || ADDRESS_KEYS.contains(key))) {
+            settings.put(key, "provided");
+          }
+        });
     return settings;
   }
 
@@ -152,22 +148,20 @@ final class KeyRules {
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())
-        .forEach(
-            (key, hint) ->
-                setup.report(
-                    setup.kind != Kind.DEBEZIUM,
-                    "key-misspelt",
-                    key,
-                    "Debezium has no such key",
-                    hint));
+        .forEach((key, hint) ->
+            setup.report(
+                setup.kind != Kind.DEBEZIUM,
+                "key-misspelt",
+                key,
+                "Debezium has no such key",
+                hint));
     UnknownKeys.misspelt(CONNECT_KEYS, setup.config.keySet())
-        .forEach(
-            (key, hint) ->
-                setup.warn(
-                    "key-misspelt",
-                    key,
-                    "Connect ignores this key",
-                    Setup.movingKeys(misspellsKeyConverter(key), hint)));
+        .forEach((key, hint) ->
+            setup.warn(
+                "key-misspelt",
+                key,
+                "Connect ignores this key",
+                Setup.movingKeys(misspellsKeyConverter(key), hint)));
     for (String key : setup.config.keySet()) {
       if (RENAMED.containsKey(key)) {
         setup.warn(

@@ -27,9 +27,8 @@ final class References {
     return REFERENCE
         .matcher(text)
         .results()
-        .map(
-            found ->
-                new Reference(
-                    found.group(1), found.group(2) == null ? "" : found.group(2), found.group(3)));
+        .map(found ->
+            new Reference(
+                found.group(1), found.group(2) == null ? "" : found.group(2), found.group(3)));
   }
 }

@@ -105,16 +105,15 @@ final class RouterRules {
                 !UnknownKeys.misspelt(Set.of(KEY), Set.of(key)).isEmpty(), "correct or remove it"));
       }
     }
-    CHOICES.forEach(
-        (key, choices) -> {
-          if (setup.isNot(router.key(key), choices)) {
-            setup.error(
-                "transform-value",
-                router.key(key),
-                "Connect accepts it, but the task fails",
-                "use one of " + choices);
-          }
-        });
+    CHOICES.forEach((key, choices) -> {
+      if (setup.isNot(router.key(key), choices)) {
+        setup.error(
+            "transform-value",
+            router.key(key),
+            "Connect accepts it, but the task fails",
+            "use one of " + choices);
+      }
+    });
     if (setup.is(router.key(EXPAND), "true")) {
       setup.error(
           "payload-expansion",
@@ -140,16 +139,15 @@ final class RouterRules {
   }
 
   private void ourColumns() {
-    OUR_COLUMNS.forEach(
-        (key, column) -> {
-          if (!value(key).isEmpty() && !value(key).equals(column)) {
-            setup.error(
-                "router-columns",
-                router.key(key),
-                "events fail, or get the wrong ID, key, payload or topic",
-                "set it to " + column);
-          }
-        });
+    OUR_COLUMNS.forEach((key, column) -> {
+      if (!value(key).isEmpty() && !value(key).equals(column)) {
+        setup.error(
+            "router-columns",
+            router.key(key),
+            "events fail, or get the wrong ID, key, payload or topic",
+            "set it to " + column);
+      }
+    });
     String timestamp = router.key("table.field.event.timestamp");
     if (setup.has(timestamp)) {
       setup.report(

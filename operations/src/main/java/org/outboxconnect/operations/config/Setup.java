@@ -70,12 +70,11 @@ final class Setup {
   void addDefaults(String prefix, ConfigDef definition) {
     definition
         .defaultValues()
-        .forEach(
-            (key, value) -> {
-              if (value instanceof String || value instanceof Number || value instanceof Boolean) {
-                defaults.put(prefix + key, value.toString());
-              }
-            });
+        .forEach((key, value) -> {
+          if (value instanceof String || value instanceof Number || value instanceof Boolean) {
+            defaults.put(prefix + key, value.toString());
+          }
+        });
   }
 
   void addDefault(String key, String value) {
@@ -90,12 +89,11 @@ final class Setup {
   boolean usesOurSchema() {
     return kind != Kind.DEBEZIUM
         || config.values().stream()
-            .anyMatch(
-                value ->
-                    value
-                        .strip()
-                        .matches(
-                            "(org\\.outboxconnect\\.smt\\.)?(Outbox(Guard|Headers|Message)|IsOutboxInsert)"));
+            .anyMatch(value ->
+                value
+                    .strip()
+                    .matches(
+                        "(org\\.outboxconnect\\.smt\\.)?(Outbox(Guard|Headers|Message)|IsOutboxInsert)"));
   }
 
   /**

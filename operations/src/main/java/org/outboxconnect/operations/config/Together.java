@@ -65,19 +65,18 @@ final class Together {
           files,
           "they share a heartbeat topic, and each start waits for Debezium's JMX names");
     }
-    server.ifPresent(
-        limits -> {
-          together.capacity(
-              "too-few-slots",
-              "max_replication_slots",
-              cdc.size(),
-              limits.maxReplicationSlots() - limits.otherSlots());
-          together.capacity(
-              "too-few-senders",
-              "max_wal_senders",
-              cdc.size(),
-              limits.maxWalSenders() - limits.otherSenders());
-        });
+    server.ifPresent(limits -> {
+      together.capacity(
+          "too-few-slots",
+          "max_replication_slots",
+          cdc.size(),
+          limits.maxReplicationSlots() - limits.otherSlots());
+      together.capacity(
+          "too-few-senders",
+          "max_wal_senders",
+          cdc.size(),
+          limits.maxWalSenders() - limits.otherSenders());
+    });
     return List.copyOf(together.findings);
   }
 
@@ -99,9 +98,8 @@ final class Together {
   private static List<List<String>> sharing(
       Map<String, Setup> setups, Function<Setup, String> what) {
     Map<String, List<String>> files = new LinkedHashMap<>();
-    setups.forEach(
-        (file, setup) ->
-            files.computeIfAbsent(what.apply(setup), value -> new ArrayList<>()).add(file));
+    setups.forEach((file, setup) ->
+        files.computeIfAbsent(what.apply(setup), value -> new ArrayList<>()).add(file));
     files.remove("");
     return files.values().stream().filter(list -> list.size() > 1).toList();
   }

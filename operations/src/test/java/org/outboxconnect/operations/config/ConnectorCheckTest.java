@@ -40,7 +40,8 @@ class ConnectorCheckTest {
       heartbeat.interval.ms=10000 & heartbeat.action.query=SELECT 1 & max.queue.size.in.bytes=1000000 & \
       event.converting.failure.handling.mode=fail & key.converter=StringConverter & value.converter=StringConverter & \
       transforms=outbox & R.type=io.debezium.transforms.outbox.EventRouter & \
-      R.table.fields.additional.placement=type:header:eventType""";
+      R.table.fields.additional.placement=type:header:eventType\
+      """;
 
   @ParameterizedTest
   @CsvFileSource(resources = "rules.txt", delimiter = ';', quoteCharacter = '`')
@@ -81,32 +82,31 @@ class ConnectorCheckTest {
       delimiter = ';',
       textBlock =
           """
-      true ; cdc ; key.converter=org.apache.kafka.connect.json.JsonConverter
-      true ; polling ; -key.converter
-      true ; plain ; key.converter=io.confluent.connect.avro.AvroConverter
-      true ; plain ; -key.converter & key.convertor=StringConverter
-      true ; plain ; R.table.field.event.key=id
-      true ; plain ; R.table.field.event.kye=order_id
-      true ; plain ; -transforms & -R.type & -R.table.fields.additional.placement
-      true ; cdc ; R.table.field.event.key=event_type
-      true ; cdc ; R.table.fields.additional.placement=event_type:partition
-      true ; cdc ; P.partitioner.class=com.example.ByTenant
-      true ; cdc ; P.partitioner.ignore.keys=true
-      true ; polling ; transforms=k & transforms.k.type=T.ValueToKey
-      true ; polling ; transforms=k & transforms.k.type=T.HoistField$Key
-      true ; polling ; transforms.k.type=T.HoistField$Key
-      false ; cdc ; P.acks=1
-      false ; cdc ; -value.converter
-      """)
+          true ; cdc ; key.converter=org.apache.kafka.connect.json.JsonConverter
+          true ; polling ; -key.converter
+          true ; plain ; key.converter=io.confluent.connect.avro.AvroConverter
+          true ; plain ; -key.converter & key.convertor=StringConverter
+          true ; plain ; R.table.field.event.key=id
+          true ; plain ; R.table.field.event.kye=order_id
+          true ; plain ; -transforms & -R.type & -R.table.fields.additional.placement
+          true ; cdc ; R.table.field.event.key=event_type
+          true ; cdc ; R.table.fields.additional.placement=event_type:partition
+          true ; cdc ; P.partitioner.class=com.example.ByTenant
+          true ; cdc ; P.partitioner.ignore.keys=true
+          true ; polling ; transforms=k & transforms.k.type=T.ValueToKey
+          true ; polling ; transforms=k & transforms.k.type=T.HoistField$Key
+          true ; polling ; transforms.k.type=T.HoistField$Key
+          false ; cdc ; P.acks=1
+          false ; cdc ; -value.converter
+          """)
   void should_say_when_its_advice_moves_keys(boolean movesKeys, String base, String edits)
       throws IOException {
     assertThat(ConnectorCheck.check(json(edited(base, edits))))
         .first()
-        .satisfies(
-            finding ->
-                assertThat(finding.hint().contains("other partitions"))
-                    .as(finding.toString())
-                    .isEqualTo(movesKeys));
+        .satisfies(finding ->
+            assertThat(finding.hint().contains("other partitions"))
+                .as(finding.toString())
+                .isEqualTo(movesKeys));
   }
 
   @ParameterizedTest
@@ -132,11 +132,10 @@ class ConnectorCheckTest {
     assertThat(ofOurs.toString()).doesNotContain("outbox-one-table-debezium.json");
     assertThat(Stream.concat(ofDebezium.stream(), ofOurs.stream()))
         .extracting(Finding::hint)
-        .allSatisfy(
-            hint ->
-                assertThat(hint)
-                    .doesNotContainPattern(
-                        "outboxctl|outbox_|OutboxCdcSource|park|as in outbox-debezium|outbox-cdc"));
+        .allSatisfy(hint ->
+            assertThat(hint)
+                .doesNotContainPattern(
+                    "outboxctl|outbox_|OutboxCdcSource|park|as in outbox-debezium|outbox-cdc"));
   }
 
   @Test
@@ -185,12 +184,12 @@ class ConnectorCheckTest {
       delimiter = ';',
       textBlock =
           """
-      cdc ; name=outbox ; E shared-name, E shared-slot, W shared-publication, W shared-topic-prefix
-      one-table-debezium ; name=b & slot.name=b & topic.prefix=b & publication.autocreate.mode=filtered ; E shared-publication-altered
-      cdc ; name=b & topic.prefix=b & database.dbname=b ; E shared-slot
-      cdc ; name=b & topic.prefix=b & database.hostname=b ;
-      polling ; name=b ;
-      """)
+          cdc ; name=outbox ; E shared-name, E shared-slot, W shared-publication, W shared-topic-prefix
+          one-table-debezium ; name=b & slot.name=b & topic.prefix=b & publication.autocreate.mode=filtered ; E shared-publication-altered
+          cdc ; name=b & topic.prefix=b & database.dbname=b ; E shared-slot
+          cdc ; name=b & topic.prefix=b & database.hostname=b ;
+          polling ; name=b ;
+          """)
   void should_compare_a_second_connector_with_the_first(String base, String edits, String expected)
       throws IOException {
     Map<String, String> files =
@@ -221,10 +220,9 @@ class ConnectorCheckTest {
     assertThat(
             Stream.concat(RouterRules.DEFAULTS.keySet().stream(), RouterRules.OTHER_KEYS.stream()))
         .containsExactlyInAnyOrderElementsOf(router.names());
-    Setup.DEBEZIUM_DEFAULTS.forEach(
-        (key, value) ->
-            assertThat(String.valueOf(connector.defaultValues().get(key)))
-                .isIn(value, "[" + value + "]"));
+    Setup.DEBEZIUM_DEFAULTS.forEach((key, value) ->
+        assertThat(String.valueOf(connector.defaultValues().get(key)))
+            .isIn(value, "[" + value + "]"));
     RouterRules.DEFAULTS.forEach(
         (key, value) -> assertThat(router.defaultValues().get(key)).hasToString(value));
   }

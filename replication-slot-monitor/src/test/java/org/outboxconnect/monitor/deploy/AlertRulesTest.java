@@ -50,14 +50,12 @@ class AlertRulesTest {
     assertThat(Yaml.ROOT.resolve(kind.runbook())).content().contains("repair.sql");
     assertThat(List.of(rule, Files.readString(Yaml.ROOT.resolve(kind.runbook()))))
         // The one-table setup keeps no rows, so its texts do state a loss.
-        .map(
-            text ->
-                text.replaceAll("(?s:## In the one-table.*)|In the one-table.*repair\\.sql", ""))
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains("No event is lost", "outboxctl install")
-                    .doesNotContain("are lost"));
+        .map(text ->
+            text.replaceAll("(?s:## In the one-table.*)|In the one-table.*repair\\.sql", ""))
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains("No event is lost", "outboxctl install")
+                .doesNotContain("are lost"));
   }
 
   @Test
@@ -103,9 +101,8 @@ class AlertRulesTest {
   void should_ask_only_for_what_the_monitor_exports() {
     assertThat(RuleFiles.expressions())
         .isNotEmpty()
-        .allSatisfy(
-            expression ->
-                assertThat(ExportedMetrics.names()).containsAll(ExportedMetrics.in(expression)));
+        .allSatisfy(expression ->
+            assertThat(ExportedMetrics.names()).containsAll(ExportedMetrics.in(expression)));
   }
 
   @Test

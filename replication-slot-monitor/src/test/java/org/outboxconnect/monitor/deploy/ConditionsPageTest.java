@@ -38,11 +38,10 @@ class ConditionsPageTest {
             "| The monitor's finding | The rule of `doctor` | Alert and remedy |\n|---|---|---|\n");
     Stream.of(Condition.values())
         .sorted(Comparator.comparing(Condition::label))
-        .forEach(
-            kind ->
-                table.append(
-                    "| `%s` | `%s` | [%3$s](../runbooks/%3$s.md) |\n"
-                        .formatted(kind.label(), kind.rule(), kind.alertName())));
+        .forEach(kind ->
+            table.append(
+                "| `%s` | `%s` | [%3$s](../runbooks/%3$s.md) |\n"
+                    .formatted(kind.label(), kind.rule(), kind.alertName())));
     return table.toString();
   }
 }

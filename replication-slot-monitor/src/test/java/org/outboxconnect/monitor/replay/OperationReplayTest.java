@@ -69,12 +69,11 @@ class OperationReplayTest {
 
   @Test
   void should_call_nobody_in_healthy_operation() {
-    USUAL.forEach(
-        (scene, words) -> {
-          if (expected(scene).isEmpty()) {
-            assertThat(words).as(scene).noneMatch(OperationReplayTest::calls);
-          }
-        });
+    USUAL.forEach((scene, words) -> {
+      if (expected(scene).isEmpty()) {
+        assertThat(words).as(scene).noneMatch(OperationReplayTest::calls);
+      }
+    });
   }
 
   private static boolean calls(String word) {
@@ -99,15 +98,13 @@ class OperationReplayTest {
 
   @Test
   void should_say_of_strained_operation_what_there_is_to_say_and_nothing_louder() {
-    STRAINED.forEach(
-        (scene, expected) -> {
-          Set<String> words = words(USUAL, scene);
-          expected.forEach(
-              word -> assertThat(words).as(scene).anyMatch(said -> said.startsWith(word)));
-          if (expected.stream().noneMatch(word -> word.endsWith("critical"))) {
-            assertThat(words).as(scene).noneMatch(said -> said.contains(" critical:"));
-          }
-        });
+    STRAINED.forEach((scene, expected) -> {
+      Set<String> words = words(USUAL, scene);
+      expected.forEach(word -> assertThat(words).as(scene).anyMatch(said -> said.startsWith(word)));
+      if (expected.stream().noneMatch(word -> word.endsWith("critical"))) {
+        assertThat(words).as(scene).noneMatch(said -> said.contains(" critical:"));
+      }
+    });
   }
 
   @ParameterizedTest

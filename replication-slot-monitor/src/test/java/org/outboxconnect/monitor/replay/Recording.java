@@ -54,12 +54,11 @@ final class Recording {
 
     void add(Map<String, String> sample) {
       List<String> changes = new ArrayList<>();
-      sample.forEach(
-          (key, value) -> {
-            if (!value.equals(last.get(key))) {
-              changes.add(key + "=" + value);
-            }
-          });
+      sample.forEach((key, value) -> {
+        if (!value.equals(last.get(key))) {
+          changes.add(key + "=" + value);
+        }
+      });
       last.keySet().stream()
           .filter(key -> !sample.containsKey(key))
           .forEach(key -> changes.add("-" + key));

@@ -72,12 +72,11 @@ class CatalogueConfirmationIT extends CatalogueServer {
       stage.connect(SLOT, connector("RUNNING", null));
       Course course = course();
       consumer.set(Manner.TAKES);
-      course.until(
-          () -> {
-            insertEvent();
-            othersWrite(1);
-            awaitDecoded();
-          });
+      course.until(() -> {
+        insertEvent();
+        othersWrite(1);
+        awaitDecoded();
+      });
       consumer.set(Manner.CONFIRMS);
       stage.await("recovery", SLOT, slot -> slot.judgement().severity() == Severity.OK);
       assertThat(consumer.failure()).isNull();

@@ -43,14 +43,13 @@ abstract class CatalogueFailoverSlotsIT extends StandbyServers {
   /** Making a slot on a standby waits for word from the primary. */
   private void makeOnStandby() throws Exception {
     CompletableFuture<Void> making =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                Sql.run(standby, Sql.SLOT);
-              } catch (SQLException failure) {
-                throw new AssertionError(failure);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try {
+            Sql.run(standby, Sql.SLOT);
+          } catch (SQLException failure) {
+            throw new AssertionError(failure);
+          }
+        });
     require(standby, "SELECT EXISTS (SELECT FROM pg_replication_slots)");
     while (!making.isDone()) {
       Sql.run(primary, "SELECT pg_log_standby_snapshot()");

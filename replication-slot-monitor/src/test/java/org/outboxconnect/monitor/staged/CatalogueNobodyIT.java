@@ -50,14 +50,13 @@ class CatalogueNobodyIT extends CatalogueServer {
       consumer.leave(server);
       Sql.run(server, "ALTER ROLE relay PASSWORD 'new'");
       othersWriteMuch();
-      course.until(
-          () -> {
-            othersWrite();
-            assertThatThrownBy(() -> Consumer.of(server, "relay", "old", Manner.CONFIRMS))
-                .isInstanceOfSatisfying(
-                    SQLException.class,
-                    refused -> assertThat(refused.getSQLState()).isEqualTo("28P01"));
-          });
+      course.until(() -> {
+        othersWrite();
+        assertThatThrownBy(() -> Consumer.of(server, "relay", "old", Manner.CONFIRMS))
+            .isInstanceOfSatisfying(
+                SQLException.class,
+                refused -> assertThat(refused.getSQLState()).isEqualTo("28P01"));
+      });
     } finally {
       Sql.run(server, "DROP ROLE relay");
     }

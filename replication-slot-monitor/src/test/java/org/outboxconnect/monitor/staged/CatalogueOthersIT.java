@@ -73,12 +73,11 @@ class CatalogueOthersIT extends CatalogueServer {
     Consumer[] last = {Consumer.of(server, Manner.TAKES)};
     othersWriteMuch();
     try {
-      course.until(
-          () -> {
-            othersWrite();
-            last[0].leave(server);
-            last[0] = Consumer.of(server, Manner.TAKES);
-          });
+      course.until(() -> {
+        othersWrite();
+        last[0].leave(server);
+        last[0] = Consumer.of(server, Manner.TAKES);
+      });
     } finally {
       last[0].close();
     }
@@ -101,12 +100,11 @@ class CatalogueOthersIT extends CatalogueServer {
     try {
       Course course = course();
       SlotAssessment said =
-          course.until(
-              () -> {
-                if (looks.getAndIncrement() % 4 == 0) {
-                  requireTimeout(Consumer.of(server, Manner.FROZEN));
-                }
-              });
+          course.until(() -> {
+            if (looks.getAndIncrement() % 4 == 0) {
+              requireTimeout(Consumer.of(server, Manner.FROZEN));
+            }
+          });
       assertThat(said.judgement().evidence()).isNotEmpty();
     } finally {
       server.set("wal_sender_timeout", "60s");

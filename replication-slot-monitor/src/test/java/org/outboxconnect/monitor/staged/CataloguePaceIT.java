@@ -53,12 +53,11 @@ class CataloguePaceIT extends CatalogueServer {
       Course course = course();
       long begin = stage.look(SLOT).sample().holds().confirmed().bytes();
       AtomicInteger looks = new AtomicInteger();
-      course.until(
-          () -> {
-            othersWrite(2);
-            awaitDecoded();
-            confirm(consumer, begin + looks.incrementAndGet() * MEBIBYTE);
-          });
+      course.until(() -> {
+        othersWrite(2);
+        awaitDecoded();
+        confirm(consumer, begin + looks.incrementAndGet() * MEBIBYTE);
+      });
       assertThat(consumer.failure()).isNull();
     }
   }

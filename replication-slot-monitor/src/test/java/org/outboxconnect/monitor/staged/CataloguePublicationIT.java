@@ -71,11 +71,10 @@ class CataloguePublicationIT extends CatalogueServer {
     Sql.run(server, "DROP PUBLICATION outbox", "INSERT INTO outbox DEFAULT VALUES", MAKE);
     Course course = course();
     othersWriteMuch();
-    course.until(
-        () -> {
-          othersWrite();
-          requireRefusal();
-        });
+    course.until(() -> {
+      othersWrite();
+      requireRefusal();
+    });
   }
 
   /** Confirming a keepalive that precedes the failure would move the slot, which counts as use. */

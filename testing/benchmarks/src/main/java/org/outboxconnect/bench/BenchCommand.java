@@ -210,11 +210,10 @@ final class BenchCommand implements Callable<Integer> {
   static CommandLine commandLine() {
     return new CommandLine(new BenchCommand())
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionExceptionHandler(
-            (failure, commandLine, parsed) -> {
-              commandLine.getErr().println("The benchmark could not finish: " + failure);
-              return commandLine.getCommandSpec().exitCodeOnExecutionException();
-            });
+        .setExecutionExceptionHandler((failure, commandLine, parsed) -> {
+          commandLine.getErr().println("The benchmark could not finish: " + failure);
+          return commandLine.getCommandSpec().exitCodeOnExecutionException();
+        });
   }
 
   @Override

@@ -63,10 +63,9 @@ class AckStylesIT {
           new AckStylesAdapter().start(database.dataSource(), Servers.kafka(), () -> {})) {
         await()
             .atMost(UpgradeIT.TIMEOUT)
-            .until(
-                () ->
-                    AckStyles.ACKNOWLEDGING.stream().allMatch(style -> isAcknowledged(admin, style))
-                        && database.column("TABLE effects").size() >= expected.size());
+            .until(() ->
+                AckStyles.ACKNOWLEDGING.stream().allMatch(style -> isAcknowledged(admin, style))
+                    && database.column("TABLE effects").size() >= expected.size());
       }
     }
 

@@ -87,16 +87,15 @@ public final class ClientAdapter implements Client {
         .dataSource(database)
         .attempts(1)
         .backoff(Duration.ofMillis(10), Duration.ofMillis(100))
-        .handler(
-            (connection, message) -> {
-              if (failOnPoison && message.value().equals(POISON)) {
-                throw new IllegalStateException("poison event");
-              }
-              try (PreparedStatement insert =
-                  connection.prepareStatement("INSERT INTO effects VALUES (?)")) {
-                insert.setString(1, message.id().toString());
-                insert.executeUpdate();
-              }
-            });
+        .handler((connection, message) -> {
+          if (failOnPoison && message.value().equals(POISON)) {
+            throw new IllegalStateException("poison event");
+          }
+          try (PreparedStatement insert =
+              connection.prepareStatement("INSERT INTO effects VALUES (?)")) {
+            insert.setString(1, message.id().toString());
+            insert.executeUpdate();
+          }
+        });
   }
 }

@@ -76,15 +76,13 @@ class ConversionIT {
     }
     writeToAll();
 
-    pipeline.writers.atFullRate(
-        () -> {
-          if (run == Run.ONCE) {
-            pipeline.databases.upgrade();
-          } else {
-            assertThat(new KilledUpgrade(pipeline.databases).run())
-                .isGreaterThanOrEqualTo(LEAST_STEPS);
-          }
-        });
+    pipeline.writers.atFullRate(() -> {
+      if (run == Run.ONCE) {
+        pipeline.databases.upgrade();
+      } else {
+        assertThat(new KilledUpgrade(pipeline.databases).run()).isGreaterThanOrEqualTo(LEAST_STEPS);
+      }
+    });
     writeToAll();
     List<Event> written = events();
     assertThat(pipeline.topics.undelivered(written).size())
@@ -119,10 +117,9 @@ class ConversionIT {
     }
     await("a heartbeat that Kafka has acknowledged since, so that the copies leave no gap")
         .atMost(UpgradeIT.TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(admin.column("SELECT acknowledged_at > enabled_at FROM outbox_copying"))
-                    .containsOnly("t"));
+        .untilAsserted(() ->
+            assertThat(admin.column("SELECT acknowledged_at > enabled_at FROM outbox_copying"))
+                .containsOnly("t"));
     await("an offset of each CDC connector")
         .atMost(UpgradeIT.TIMEOUT)
         .until(pipeline.relays::offsets, pipeline.relays::areOfOutboxCdcSource);

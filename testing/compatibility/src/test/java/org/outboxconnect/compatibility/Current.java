@@ -26,11 +26,10 @@ final class Current {
         .map(Path::of)
         .filter(entry -> entry.endsWith(name) && Files.isRegularFile(entry))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new AssertionError(
-                    "%s is not on the class path. [Hint: it must be a dependency of testing/compatibility]"
-                        .formatted(name)));
+        .orElseThrow(() ->
+            new AssertionError(
+                "%s is not on the class path. [Hint: it must be a dependency of testing/compatibility]"
+                    .formatted(name)));
   }
 
   static Path pluginArchive() {

@@ -109,11 +109,10 @@ class DiagnosisAgreementIT {
         Current.outboxctlJar(),
         LiveMonitor.current(),
         today ->
-            assertSoftly(
-                softly -> {
-                  checkAgreement(softly, situation, today);
-                  checkCompatibility(softly, situation, earlier, today);
-                }));
+            assertSoftly(softly -> {
+              checkAgreement(softly, situation, today);
+              checkCompatibility(softly, situation, earlier, today);
+            }));
   }
 
   /** Stages the situation, and returns the outputs once they pass the check. */
@@ -137,12 +136,11 @@ class DiagnosisAgreementIT {
         await()
             .pollInterval(POLL.multipliedBy(4))
             .atMost(PATIENCE)
-            .untilAsserted(
-                () -> {
-                  situation.meanwhile.apply(scene);
-                  assertThat(run.polls()).as("polls").isGreaterThan(1);
-                  check.accept(new Outputs(ToolOutput.of(run), status, doctor));
-                });
+            .untilAsserted(() -> {
+              situation.meanwhile.apply(scene);
+              assertThat(run.polls()).as("polls").isGreaterThan(1);
+              check.accept(new Outputs(ToolOutput.of(run), status, doctor));
+            });
         // A poll can end between two requests, so the checked output may be partly older.
         return new Outputs(ToolOutput.of(run), status, doctor);
       }

@@ -87,10 +87,9 @@ class JavaApiIT {
 
     assertThat(api).as("listed types in %s", released).isNotEmpty();
     assertThat(broken)
-        .withFailMessage(
-            () ->
-                "%s breaks released API. [Hint: keep the old form and deprecate it]%n%s"
-                    .formatted(artifactId, report(broken, released, current)))
+        .withFailMessage(() ->
+            "%s breaks released API. [Hint: keep the old form and deprecate it]%n%s"
+                .formatted(artifactId, report(broken, released, current)))
         .isEmpty();
   }
 
@@ -100,15 +99,14 @@ class JavaApiIT {
         && type.isBinaryCompatible()
         && type.getMethods().stream()
             .filter(method -> !method.isSourceCompatible())
-            .allMatch(
-                method ->
-                    method.getOldMethod().isEmpty()
-                        && method
-                                .getNewMethod()
-                                .orElseThrow()
-                                .getMethodInfo2()
-                                .getAttribute(AnnotationDefaultAttribute.tag)
-                            != null);
+            .allMatch(method ->
+                method.getOldMethod().isEmpty()
+                    && method
+                            .getNewMethod()
+                            .orElseThrow()
+                            .getMethodInfo2()
+                            .getAttribute(AnnotationDefaultAttribute.tag)
+                        != null);
   }
 
   private static JarArchiveComparator comparator(Release release, Set<Path> current)

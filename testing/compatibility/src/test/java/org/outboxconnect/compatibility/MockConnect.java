@@ -95,10 +95,9 @@ final class MockConnect implements AutoCloseable {
       return "{\"error_count\": 0, \"configs\": []}";
     } else if (path.equals("/connectors")) {
       return connectors.values().stream()
-          .map(
-              each ->
-                  "\"%s\": {\"info\": %s, \"status\": %s}"
-                      .formatted(each.file().name(), each.file().json(), status(each)))
+          .map(each ->
+              "\"%s\": {\"info\": %s, \"status\": %s}"
+                  .formatted(each.file().name(), each.file().json(), status(each)))
           .collect(Collectors.joining(", ", "{", "}"));
     }
     String[] parts = path.split("/", -1);

@@ -99,11 +99,10 @@ final class Relays {
     Database admin = new Database(Servers.postgres().dataSource());
     await("the end of the relays' sessions")
         .atMost(UpgradeIT.TIMEOUT)
-        .until(
-            () ->
-                admin
-                    .column("SELECT 1 FROM pg_stat_activity WHERE usename IN ('relay', 'poller')")
-                    .isEmpty());
+        .until(() ->
+            admin
+                .column("SELECT 1 FROM pg_stat_activity WHERE usename IN ('relay', 'poller')")
+                .isEmpty());
     return stored;
   }
 

@@ -58,13 +58,12 @@ class ReleasedFilesIT {
     assertThat(release.files("connector-configs"))
         .filteredOn(file -> file.startsWith("outbox-cdc"))
         .isNotEmpty()
-        .allSatisfy(
-            file ->
-                assertThat(
-                        ConnectorCheck.check(
-                            Files.readString(release.path("connector-configs/" + file))))
-                    .as(file)
-                    .isEmpty());
+        .allSatisfy(file ->
+            assertThat(
+                    ConnectorCheck.check(
+                        Files.readString(release.path("connector-configs/" + file))))
+                .as(file)
+                .isEmpty());
   }
 
   @Test

@@ -224,11 +224,10 @@ final class Situations {
     scene.set("max_slot_wal_keep_size", "0");
     await("the invalidation")
         .atMost(UpgradeIT.TIMEOUT)
-        .until(
-            () -> {
-              scene.run("SELECT pg_current_xact_id()", "SELECT pg_switch_wal()", "CHECKPOINT");
-              return scene.holds("wal_status = 'lost' FROM pg_replication_slots");
-            });
+        .until(() -> {
+          scene.run("SELECT pg_current_xact_id()", "SELECT pg_switch_wal()", "CHECKPOINT");
+          return scene.holds("wal_status = 'lost' FROM pg_replication_slots");
+        });
   }
 
   /** Fills five of the six segments that the slot may retain, behind an open transaction. */

@@ -132,21 +132,19 @@ public final class StoreAdapter implements Store {
     Object client = store.client();
     if (client instanceof MongoClient mongo) {
       try (ClientSession session = mongo.startSession()) {
-        session.withTransaction(
-            () -> {
-              MongoOutbox.of(mongo, store.name()).append(session, event);
-              return true;
-            });
+        session.withTransaction(() -> {
+          MongoOutbox.of(mongo, store.name()).append(session, event);
+          return true;
+        });
       }
     } else if (client instanceof DynamoDbClient dynamo) {
       DynamoDbOutbox.of(dynamo, store.name() + ".outbox").write(NOTHING, List.of(event));
     } else if (client instanceof Firestore firestore) {
       firestore
-          .runTransaction(
-              transaction -> {
-                FirestoreOutbox.of(firestore).append(transaction, event);
-                return true;
-              })
+          .runTransaction(transaction -> {
+            FirestoreOutbox.of(firestore).append(transaction, event);
+            return true;
+          })
           .get();
     } else {
       try (Connection connection = ((DataSource) client).getConnection()) {

@@ -107,10 +107,9 @@ final class StoreUpgrade {
             .consume(database.dataSource(), Servers.kafka(), published.topic())) {
       await("one effect and one dead letter")
           .atMost(UpgradeIT.TIMEOUT)
-          .until(
-              () ->
-                  database.column("SELECT 1 FROM effects").size() == 1
-                      && database.column("SELECT 1 FROM inbox_parked").size() == 1);
+          .until(() ->
+              database.column("SELECT 1 FROM effects").size() == 1
+                  && database.column("SELECT 1 FROM inbox_parked").size() == 1);
     }
   }
 

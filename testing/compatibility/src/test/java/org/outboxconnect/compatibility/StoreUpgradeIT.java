@@ -107,12 +107,11 @@ class StoreUpgradeIT {
   @RequiredTool("mongod")
   void should_continue_on_mongodb() throws Exception {
     try (MongoServer server = MongoServer.start(1, "--wiredTigerCacheSizeGB", "0.25")) {
-      forEachRelease(
-          (release, name) -> {
-            try (MongoClient client = MongoClients.create(server.url(name))) {
-              upgrade(release, new Store.Location(name, server.url(name), client));
-            }
-          });
+      forEachRelease((release, name) -> {
+        try (MongoClient client = MongoClients.create(server.url(name))) {
+          upgrade(release, new Store.Location(name, server.url(name), client));
+        }
+      });
     }
   }
 
@@ -125,10 +124,8 @@ class StoreUpgradeIT {
                 .region(Region.of(MotoServer.REGION))
                 .endpointOverride(MotoServer.endpoint(server.port()))
                 .build()) {
-      forEachRelease(
-          (release, name) ->
-              upgrade(
-                  release, new Store.Location(name, MotoServer.url(name, server.port()), client)));
+      forEachRelease((release, name) ->
+          upgrade(release, new Store.Location(name, MotoServer.url(name, server.port()), client)));
     }
   }
 
@@ -137,29 +134,27 @@ class StoreUpgradeIT {
   void should_continue_on_firestore() throws Exception {
     assumeTrue(FirestoreEmulator.jar().isPresent(), FirestoreEmulator.MISSING);
     try (FirestoreEmulator server = FirestoreEmulator.start()) {
-      forEachRelease(
-          (release, name) -> {
-            try (Firestore client =
-                FirestoreProvider.connect(
-                    name, "(default)", FirestoreEmulator.address(server.port()))) {
-              upgrade(
-                  release,
-                  new Store.Location(name, FirestoreEmulator.url(name, server.port()), client));
-            }
-          });
+      forEachRelease((release, name) -> {
+        try (Firestore client =
+            FirestoreProvider.connect(
+                name, "(default)", FirestoreEmulator.address(server.port()))) {
+          upgrade(
+              release,
+              new Store.Location(name, FirestoreEmulator.url(name, server.port()), client));
+        }
+      });
     }
   }
 
   private static void upgrade(SqlProduct product, Predicate<Release> runs) throws Exception {
     try (SqlDatabaseServer server = SqlDatabaseServer.start(product)) {
-      forEachRelease(
-          (release, name) -> {
-            server.createDatabase(name);
-            compareDefinitions(release, server.jdbcUrl(name));
-            if (runs.test(release)) {
-              upgradeSql(release, name, server.jdbcUrl(name));
-            }
-          });
+      forEachRelease((release, name) -> {
+        server.createDatabase(name);
+        compareDefinitions(release, server.jdbcUrl(name));
+        if (runs.test(release)) {
+          upgradeSql(release, name, server.jdbcUrl(name));
+        }
+      });
     }
   }
 

@@ -37,13 +37,12 @@ record StoredConnectors(Map<String, String> records) {
       await("the end of " + partition)
           .atMost(UpgradeIT.TIMEOUT)
           .pollInSameThread()
-          .until(
-              () -> {
-                consumer
-                    .poll(Duration.ofMillis(100))
-                    .forEach(each -> records.put(each.key(), each.value()));
-                return consumer.position(partition) >= end;
-              });
+          .until(() -> {
+            consumer
+                .poll(Duration.ofMillis(100))
+                .forEach(each -> records.put(each.key(), each.value()));
+            return consumer.position(partition) >= end;
+          });
     }
     records.keySet().removeIf(key -> !key.contains("-" + prefix));
     assertThat(records.keySet()).anyMatch(key -> key.startsWith("task-"));

@@ -65,11 +65,10 @@ final class Topics implements AutoCloseable {
         .atMost(UpgradeIT.TIMEOUT)
         .pollInSameThread()
         .pollInterval((count, last) -> Duration.ofMillis(Math.min(250, 10L * count)))
-        .untilAsserted(
-            () ->
-                assertThat(undelivered.get().stream().limit(10))
-                    .as("undelivered events (first 10)")
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(undelivered.get().stream().limit(10))
+                .as("undelivered events (first 10)")
+                .isEmpty());
   }
 
   List<Event> undelivered(Collection<Event> events) {
@@ -87,23 +86,21 @@ final class Topics implements AutoCloseable {
     await()
         .atMost(UpgradeIT.TIMEOUT)
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              poll();
-              assertThat(values.get(event.id())).as("values of %s", event).hasSize(count);
-            });
+        .untilAsserted(() -> {
+          poll();
+          assertThat(values.get(event.id())).as("values of %s", event).hasSize(count);
+        });
   }
 
   /** Checks that each aggregate's events, which are given in commit order, first arrived so. */
   void assertInOrder(List<Event> events) {
     events.stream()
         .collect(Collectors.groupingBy(event -> event.topic() + " " + event.aggregateId()))
-        .forEach(
-            (aggregate, own) ->
-                assertThat(own.stream().map(this::offset).toList())
-                    .as("offsets of %s", aggregate)
-                    .hasSizeGreaterThan(1)
-                    .isSorted());
+        .forEach((aggregate, own) ->
+            assertThat(own.stream().map(this::offset).toList())
+                .as("offsets of %s", aggregate)
+                .hasSizeGreaterThan(1)
+                .isSorted());
   }
 
   long offset(Event event) {

@@ -284,13 +284,11 @@ abstract class UpgradeIT {
 
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(relays.offsets())
-                    .containsOnlyKeys(releasedOffsets.keySet())
-                    .allSatisfy(
-                        (partition, offset) ->
-                            assertThat(offset).as(partition).isNotEqualTo(before.get(partition))));
+        .untilAsserted(() ->
+            assertThat(relays.offsets())
+                .containsOnlyKeys(releasedOffsets.keySet())
+                .allSatisfy((partition, offset) ->
+                    assertThat(offset).as(partition).isNotEqualTo(before.get(partition))));
   }
 
   @Test
@@ -299,12 +297,11 @@ abstract class UpgradeIT {
 
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () -> {
-              Map<String, JsonNode> offsets = relays.offsets();
-              assertThat(offsets.values()).doesNotContainAnyElementsOf(releasedOffsets.values());
-              assertThat(lastHeld(offsets)).isGreaterThanOrEqualTo(lastHeld(releasedOffsets));
-            });
+        .untilAsserted(() -> {
+          Map<String, JsonNode> offsets = relays.offsets();
+          assertThat(offsets.values()).doesNotContainAnyElementsOf(releasedOffsets.values());
+          assertThat(lastHeld(offsets)).isGreaterThanOrEqualTo(lastHeld(releasedOffsets));
+        });
   }
 
   @Test
@@ -322,11 +319,10 @@ abstract class UpgradeIT {
     await()
         .atMost(TIMEOUT)
         .pollInSameThread()
-        .until(
-            () -> {
-              databases.producerAdmin.execute("SELECT outbox_release(outbox => 'mail_events')");
-              return topics.undelivered(parked).isEmpty();
-            });
+        .until(() -> {
+          databases.producerAdmin.execute("SELECT outbox_release(outbox => 'mail_events')");
+          return topics.undelivered(parked).isEmpty();
+        });
 
     assertThat(parked.stream().map(topics::offset).toList()).isSorted();
   }

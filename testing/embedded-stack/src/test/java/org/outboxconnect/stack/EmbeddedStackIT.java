@@ -37,12 +37,11 @@ class EmbeddedStackIT {
     List<String> progress = new ArrayList<>();
     EmbeddedStack stack =
         EmbeddedStack.builder()
-            .progress(
-                line -> {
-                  synchronized (progress) {
-                    progress.add(line);
-                  }
-                })
+            .progress(line -> {
+              synchronized (progress) {
+                progress.add(line);
+              }
+            })
             .secret("db-password", "s3cret")
             .start();
     List<ProcessHandle> children = children();

@@ -64,10 +64,9 @@ class JavaApiTest {
   /** The examples and this repository's own test tools have no API, unless they are published. */
   private static Stream<String> productModules() {
     return Repository.modulesWithMainCode().stream()
-        .filter(
-            module ->
-                !module.matches("(testing|examples)/.*")
-                    || pom(module).contains("<publish.skip>false<"));
+        .filter(module ->
+            !module.matches("(testing|examples)/.*")
+                || pom(module).contains("<publish.skip>false<"));
   }
 
   private static Stream<String> publicTypes(String module) {

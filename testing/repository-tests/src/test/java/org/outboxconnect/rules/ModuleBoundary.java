@@ -290,12 +290,11 @@ record ModuleBoundary(String module, String own, List<String> known) {
     return ALL.stream()
         .filter(boundary -> boundary.module.equals(module))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new AssertionError(
-                    ("Module [%s] has main code but no boundary. [Hint: add a line to"
-                            + " ModuleBoundary.ALL that says what it may know]")
-                        .formatted(module)));
+        .orElseThrow(() ->
+            new AssertionError(
+                ("Module [%s] has main code but no boundary. [Hint: add a line to"
+                        + " ModuleBoundary.ALL that says what it may know]")
+                    .formatted(module)));
   }
 
   ArchRule staysInItsPackages() {

@@ -39,9 +39,8 @@ public final class JavaApi {
   private static Stream<Type> types(String section, boolean isStable) {
     return ROW.matcher(section)
         .results()
-        .flatMap(
-            row ->
-                Stream.of(row.group(3).replace("`", "").split(", "))
-                    .map(name -> new Type(row.group(1), row.group(2) + "." + name, isStable)));
+        .flatMap(row ->
+            Stream.of(row.group(3).replace("`", "").split(", "))
+                .map(name -> new Type(row.group(1), row.group(2) + "." + name, isStable)));
   }
 }

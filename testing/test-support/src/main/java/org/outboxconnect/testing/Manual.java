@@ -52,11 +52,10 @@ public final class Manual {
             .matcher(markdown)
             .results()
             .filter(match -> List.of(match.group(1).split(", ", -1)).contains(name))
-            .map(
-                match ->
-                    match.group(2) == null
-                        ? new Block("table", match.group(4))
-                        : new Block(match.group(2), match.group(3)))
+            .map(match ->
+                match.group(2) == null
+                    ? new Block("table", match.group(4))
+                    : new Block(match.group(2), match.group(3)))
             .toList();
     if (found.isEmpty()) {
       throw new AssertionError(

@@ -61,7 +61,8 @@ public record ReferencePage(
       %s
       ## Settings
 
-      %s""";
+      %s\
+      """;
 
   /** A page that describes all of its keys itself. */
   public ReferencePage(
@@ -170,12 +171,12 @@ public record ReferencePage(
   private static String section(ConfigKey key) {
     return """
 
-        ### `%s`
+    ### `%s`
 
-        %s
+    %s
 
-        Type: %s. Default: %s.%s
-        """
+    Type: %s. Default: %s.%s
+    """
         .formatted(
             key.name,
             key.documentation,

@@ -46,18 +46,17 @@ final class BackgroundJob implements AutoCloseable {
    * waiting in the queue, that request is discarded.
    */
   void request(Work work) {
-    thread.execute(
-        () -> {
-          try {
-            if (failure == null && !isClosed) {
-              work.run();
-            }
-          } catch (SQLException | RuntimeException e) {
-            failure = e;
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    thread.execute(() -> {
+      try {
+        if (failure == null && !isClosed) {
+          work.run();
+        }
+      } catch (SQLException | RuntimeException e) {
+        failure = e;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   void throwIfFailed() throws SQLException {

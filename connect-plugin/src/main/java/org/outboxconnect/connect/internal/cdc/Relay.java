@@ -160,11 +160,10 @@ final class Relay {
   private ConnectException describe(Exception failure) {
     return Failures.sqlCause(failure)
         .<ConnectException>map(sql -> new Problem.Blocked(Problem.of(sql, config)))
-        .orElseGet(
-            () ->
-                failure instanceof ConnectException own
-                    ? own
-                    : new ConnectException("Cannot relay the outbox", failure));
+        .orElseGet(() ->
+            failure instanceof ConnectException own
+                ? own
+                : new ConnectException("Cannot relay the outbox", failure));
   }
 
   /**

@@ -67,13 +67,12 @@ final class RelaySource implements EventSource {
     TopicWatch topics =
         delivery
             .topics()
-            .orElseThrow(
-                () ->
-                    new Problem.Blocked(
-                        new Problem(
-                            connector.ruleKey("on.violation"),
-                            "park needs OutboxInterceptor, which the task's producer has not loaded",
-                            "list it in producer.override.interceptor.classes")));
+            .orElseThrow(() ->
+                new Problem.Blocked(
+                    new Problem(
+                        connector.ruleKey("on.violation"),
+                        "park needs OutboxInterceptor, which the task's producer has not loaded",
+                        "list it in producer.override.interceptor.classes")));
     return new Parking(new Triage(connector, topics, inspector, formats), delivery, counters);
   }
 

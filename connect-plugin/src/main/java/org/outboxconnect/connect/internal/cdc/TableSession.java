@@ -114,11 +114,10 @@ final class TableSession implements SlotSession {
       heartbeats.stored(services.storedOffset().get());
     }
     var unused =
-        store.runUnlessLocked(
-            () -> {
-              check();
-              store.writeHeartbeat(findings, acknowledgedMicros);
-            });
+        store.runUnlessLocked(() -> {
+          check();
+          store.writeHeartbeat(findings, acknowledgedMicros);
+        });
   }
 
   /** Throws, and so ends the session, if the slot can be streamed or the outboxes have changed. */

@@ -148,12 +148,11 @@ public final class Delivery {
     Set<String> topics = new HashSet<>(Set.of("outbox.quarantine"));
     connector
         .settings()
-        .forEach(
-            (key, value) -> {
-              if (key.endsWith(".quarantine.topic") && value != null) {
-                topics.add(value.strip());
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.endsWith(".quarantine.topic") && value != null) {
+            topics.add(value.strip());
+          }
+        });
     return topics;
   }
 

@@ -351,10 +351,9 @@ public final class TopicWatch implements ExistingTopics.Source, KnownLimits {
     }
     Partitions partitions = facts.partitions();
     Set<Integer> unavailable = new HashSet<>(partitions.unavailable());
-    unavailable.removeIf(
-        index ->
-            !previous.partitions().unavailable().contains(index)
-                && !previous.partitions().doubtful().containsKey(index));
+    unavailable.removeIf(index ->
+        !previous.partitions().unavailable().contains(index)
+            && !previous.partitions().doubtful().containsKey(index));
     return new TopicFacts(
         unavailable.isEmpty() ? Access.EXISTS : Access.UNAVAILABLE,
         facts.settings(),

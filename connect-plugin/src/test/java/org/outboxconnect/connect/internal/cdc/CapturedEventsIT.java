@@ -215,11 +215,10 @@ class CapturedEventsIT {
       database.write("outbox_emit", 1, 10);
       String end = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
 
-      task.pollUntil(
-          () ->
-              database.has(
-                  "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
-                      .formatted(end)));
+      task.pollUntil(() ->
+          database.has(
+              "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
+                  .formatted(end)));
       assertThat(task.await(10)).isEqualTo(range(1, 10));
       task.pollUntil(() -> !database.has("SELECT 1 FROM outbox"));
       assertThat(

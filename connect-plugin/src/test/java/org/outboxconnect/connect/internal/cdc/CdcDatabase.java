@@ -164,12 +164,10 @@ public final class CdcDatabase implements AutoCloseable {
 
   /** Waits until the task streams the slot, and Kafka has every event. */
   void awaitStreaming(DrivenCdcTask task) throws Exception {
-    task.pollUntil(
-        () ->
-            has(
-                    "SELECT 1 FROM pg_replication_slots WHERE active AND confirmed_flush_lsn IS NOT NULL")
-                && !has("SELECT 1 FROM outbox_baselines WHERE baseline IS NULL")
-                && pending().isEmpty());
+    task.pollUntil(() ->
+        has("SELECT 1 FROM pg_replication_slots WHERE active AND confirmed_flush_lsn IS NOT NULL")
+            && !has("SELECT 1 FROM outbox_baselines WHERE baseline IS NULL")
+            && pending().isEmpty());
     task.await(0);
   }
 

@@ -37,11 +37,10 @@ class FastPathIT {
       assertThat(task.await(1000)).isEqualTo(range(1, 1000));
       Struct source = ((Struct) task.events.get(0).value()).getStruct("source");
       assertThat(source.schema().field("ts_usec") != null).isEqualTo(fast);
-      task.pollUntil(
-          () ->
-              database.has(
-                  "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'"
-                      .formatted(end)));
+      task.pollUntil(() ->
+          database.has(
+              "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'"
+                  .formatted(end)));
       Object lastEvent = metric("LastEvent");
       assertThat(lastEvent).asString().contains("lsn");
       task.pollUntil(() -> !metric("LastEvent").equals(lastEvent)); // by a heartbeat

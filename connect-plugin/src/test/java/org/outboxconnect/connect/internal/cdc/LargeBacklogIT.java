@@ -59,13 +59,12 @@ class LargeBacklogIT {
     for (int part = 1; part <= PARTS; part++) {
       long start = System.nanoTime();
       int goal = ROWS / PARTS * part;
-      task.pollUntil(
-          () -> {
-            task.payloads.forEach(payload -> assertThat(payload).isEqualTo(++received[0]));
-            task.payloads.clear();
-            task.events.clear();
-            return received[0] >= goal;
-          });
+      task.pollUntil(() -> {
+        task.payloads.forEach(payload -> assertThat(payload).isEqualTo(++received[0]));
+        task.payloads.clear();
+        task.events.clear();
+        return received[0] >= goal;
+      });
       figures.add(
           "%d ms, %d entries"
               .formatted((System.nanoTime() - start) / 1_000_000, entriesRead(database)));

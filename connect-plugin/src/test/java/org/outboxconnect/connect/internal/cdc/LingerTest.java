@@ -42,11 +42,10 @@ class LingerTest {
   @Test
   void should_not_delay_the_tasks_own_thread() throws Exception {
     Thread task =
-        new Thread(
-            () -> {
-              linger.polled(Linger.RECORDS);
-              linger.reported();
-            });
+        new Thread(() -> {
+          linger.polled(Linger.RECORDS);
+          linger.reported();
+        });
     task.start();
     assertEnds(task);
   }
@@ -61,12 +60,11 @@ class LingerTest {
 
   private Thread report(int records) {
     Thread producer =
-        new Thread(
-            () -> {
-              for (int i = 0; i < records; i++) {
-                linger.reported();
-              }
-            });
+        new Thread(() -> {
+          for (int i = 0; i < records; i++) {
+            linger.reported();
+          }
+        });
     producer.start();
     return producer;
   }

@@ -63,11 +63,10 @@ class PendingRowsIT {
         Connection waiting = database.connect()) {
       task.await(0);
       FutureTask<Void> commit =
-          new FutureTask<>(
-              () -> {
-                CdcDatabase.run(waiting, "SET synchronous_commit = on", WRITE.formatted(1));
-                return null;
-              });
+          new FutureTask<>(() -> {
+            CdcDatabase.run(waiting, "SET synchronous_commit = on", WRITE.formatted(1));
+            return null;
+          });
       new Thread(commit).start();
       task.pollUntil(() -> database.has("SELECT 1 FROM outbox_unsettled"));
       assertThat(database.has("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))

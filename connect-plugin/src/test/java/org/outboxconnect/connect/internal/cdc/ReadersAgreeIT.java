@@ -271,14 +271,13 @@ class ReadersAgreeIT {
   private static List<String> columnsOf(SourceRecord change) {
     return ChangeInspector.field(change.value(), "after") instanceof Struct row
         ? row.schema().fields().stream()
-            .map(
-                column ->
-                    "%s=%s (optional: %s, default: %s)"
-                        .formatted(
-                            column.name(),
-                            text(row.get(column)),
-                            column.schema().isOptional(),
-                            column.schema().defaultValue()))
+            .map(column ->
+                "%s=%s (optional: %s, default: %s)"
+                    .formatted(
+                        column.name(),
+                        text(row.get(column)),
+                        column.schema().isOptional(),
+                        column.schema().defaultValue()))
             .toList()
         : List.of();
   }

@@ -60,11 +60,10 @@ class SkippingSlotIT {
       second.await(0);
       database.run("BEGIN; SELECT second_append('order', 'a', 'Placed', '0'); ROLLBACK");
       database.write("second_append", 1, 1);
-      first.pollUntil(
-          () -> {
-            second.await(0);
-            return isSettled();
-          });
+      first.pollUntil(() -> {
+        second.await(0);
+        return isSettled();
+      });
 
       List<Integer> payloads = new ArrayList<>(first.payloads);
       payloads.addAll(second.payloads);
@@ -84,16 +83,14 @@ class SkippingSlotIT {
       assertThatThrownBy(() -> database.install(ADD_SECOND, "SET outbox.recovery_timeout = 0"))
           .hasMessageContaining("is still open");
       FutureTask<?> install =
-          new FutureTask<>(
-              () -> {
-                database.install(ADD_SECOND);
-                return null;
-              });
+          new FutureTask<>(() -> {
+            database.install(ADD_SECOND);
+            return null;
+          });
       new Thread(install).start();
-      task.pollUntil(
-          () ->
-              database.has(
-                  "SELECT 1 FROM pg_locks WHERE relation = 'second'::regclass AND NOT granted"));
+      task.pollUntil(() ->
+          database.has(
+              "SELECT 1 FROM pg_locks WHERE relation = 'second'::regclass AND NOT granted"));
       writer.commit();
       install.get();
       database.write("second_write", 1, 20);

@@ -132,12 +132,11 @@ public record InboxMessage(
     }
     Headers exact = new ProducerRecord<>(topic(), bytes).headers();
     headers()
-        .forEach(
-            (name, text) -> {
-              if (text.indexOf(Utf8.REPLACEMENT) < 0) {
-                exact.add(name, text.getBytes(UTF_8));
-              }
-            });
+        .forEach((name, text) -> {
+          if (text.indexOf(Utf8.REPLACEMENT) < 0) {
+            exact.add(name, text.getBytes(UTF_8));
+          }
+        });
     return deserializer.deserialize(topic(), exact, bytes);
   }
 

@@ -62,7 +62,8 @@ public enum InboxDefect {
           FROM pg_catalog.pg_attribute
           WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])) AS columns
         WHERE indrelid = relation AND (indisunique OR indisexclusion)
-        OFFSET 0) AS indexes ON true""";
+        OFFSET 0) AS indexes ON true\
+      """;
 
   /** An SQL expression that is true if the table has no defect. */
   public static final String IS_ABSENT = "(%s) IS NULL".formatted(QUERY);

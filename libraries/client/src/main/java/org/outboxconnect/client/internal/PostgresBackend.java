@@ -22,7 +22,8 @@ public record PostgresBackend(Connection connection) implements Backend {
   public static final String DURABLE_COMMIT =
       """
       CASE WHEN pg_catalog.current_setting('synchronous_commit') = 'off'
-        THEN pg_catalog.set_config('synchronous_commit', 'on', true) END""";
+        THEN pg_catalog.set_config('synchronous_commit', 'on', true) END\
+      """;
 
   // Lists the names of the consumers that have inbox rows. The query jumps from one name to the
   // next in the primary key's index. That avoids reading every row, which matters because there are
@@ -34,14 +35,16 @@ public record PostgresBackend(Connection connection) implements Backend {
         UNION ALL
         SELECT (SELECT min(inbox.consumer) FROM inbox WHERE inbox.consumer > names.consumer)
         FROM names WHERE names.consumer IS NOT NULL)
-      SELECT consumer FROM names WHERE consumer IS NOT NULL""";
+      SELECT consumer FROM names WHERE consumer IS NOT NULL\
+      """;
 
   // The order prevents deadlocks with inbox_record, which inserts in the same order.
   private static final String INSERT_MISSING =
       """
       INSERT INTO inbox (consumer, message_id)
       SELECT ?, id FROM pg_catalog.unnest(?::uuid[]) AS id ORDER BY id
-      ON CONFLICT (consumer, message_id) DO NOTHING""";
+      ON CONFLICT (consumer, message_id) DO NOTHING\
+      """;
 
   @Override
   public boolean abortsTransactions() {

@@ -41,20 +41,18 @@ public final class RunningStatement {
   }
 
   private static void cancelNow(Connection connection) {
-    DRIVERS.forEach(
-        (name, canceller) -> {
-          try {
-            Class<?> type = Class.forName(name, false, RunningStatement.class.getClassLoader());
-            if (connection.isWrapperFor(type)) {
-              canceller.cancel(connection.unwrap(type));
-            }
-          } catch (ClassNotFoundException anotherDriver) {
-            // The application does not have this driver.
-          } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
-            LOG.log(
-                Level.WARNING, "Cannot cancel the running statement: {0}", e.getClass().getName());
-          }
-        });
+    DRIVERS.forEach((name, canceller) -> {
+      try {
+        Class<?> type = Class.forName(name, false, RunningStatement.class.getClassLoader());
+        if (connection.isWrapperFor(type)) {
+          canceller.cancel(connection.unwrap(type));
+        }
+      } catch (ClassNotFoundException anotherDriver) {
+        // The application does not have this driver.
+      } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
+        LOG.log(Level.WARNING, "Cannot cancel the running statement: {0}", e.getClass().getName());
+      }
+    });
   }
 
   /**

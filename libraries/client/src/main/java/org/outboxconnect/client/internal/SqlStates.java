@@ -62,11 +62,10 @@ public final class SqlStates {
   /** Whether the server is reachable, but the requested database does not exist. */
   public static boolean isMissingDatabase(Throwable failure) {
     return sqlErrors(failure)
-        .anyMatch(
-            error ->
-                "3D000".equals(error.getSQLState())
-                    || ("42000".equals(error.getSQLState())
-                        && error.getErrorCode() == MYSQL_UNKNOWN_DATABASE));
+        .anyMatch(error ->
+            "3D000".equals(error.getSQLState())
+                || ("42000".equals(error.getSQLState())
+                    && error.getErrorCode() == MYSQL_UNKNOWN_DATABASE));
   }
 
   /**

@@ -39,13 +39,12 @@ class BrokenConnectionIT {
             .builder()
             .transactionPer(transactionPer)
             .attempts(2)
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if ("poison".equals(message.value())) {
-                    way.happen(connection);
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if ("poison".equals(message.value())) {
+                way.happen(connection);
+              }
+            }));
     scene.awaitCommitted(3);
 
     assertThat(scene.effects()).containsExactly("1", "2");
@@ -66,13 +65,12 @@ class BrokenConnectionIT {
         scene
             .builder()
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if (handled.incrementAndGet() <= 2) {
-                    Break.TERMINATED.happen(connection);
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if (handled.incrementAndGet() <= 2) {
+                Break.TERMINATED.happen(connection);
+              }
+            }));
     scene.awaitCommitted(1);
 
     assertThat(handled).hasValue(3);

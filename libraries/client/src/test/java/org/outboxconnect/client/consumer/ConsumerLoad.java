@@ -131,7 +131,8 @@ final class ConsumerLoad implements AutoCloseable {
                 FROM pg_stat_activity AS waits, unnest(pg_blocking_pids(waits.pid)) AS by (pid)
                 JOIN pg_stat_activity AS holds USING (pid)
                 WHERE waits.application_name = '%s' AND waits.wait_event_type = 'Lock'
-                  AND holds.application_name = '%s'"""
+                  AND holds.application_name = '%s'\
+                """
                     .formatted(NAME, name))) {
       while (rows.next()) {
         blocked.add(rows.getString(1));

@@ -77,10 +77,9 @@ class CrashIT {
             .builder()
             .attempts(DyingConsumer.ATTEMPTS)
             .backoff(Duration.ofMinutes(5), Duration.ofMinutes(5))
-            .handler(
-                (connection, message) -> {
-                  throw new IllegalStateException();
-                });
+            .handler((connection, message) -> {
+              throw new IllegalStateException();
+            });
     RunningConsumer first = scene.start(patient);
     Wait.require(
         "the first failure",

@@ -88,13 +88,12 @@ class DeletedRecordsIT {
             scene
                 .builder()
                 .attempts(Integer.MAX_VALUE)
-                .handler(
-                    (connection, message) -> {
-                      if (message.value().equals("1")) {
-                        throw new IllegalStateException();
-                      }
-                      scene.effect(connection, message);
-                    }));
+                .handler((connection, message) -> {
+                  if (message.value().equals("1")) {
+                    throw new IllegalStateException();
+                  }
+                  scene.effect(connection, message);
+                }));
     scene.awaitCommitted(1);
 
     deleteBefore(2);
@@ -236,13 +235,12 @@ class DeletedRecordsIT {
 
   private void send(int partition, int from, int to) {
     IntStream.range(from, to)
-        .forEach(
-            value ->
-                scene.send(
-                    partition,
-                    "key-" + partition,
-                    "" + value,
-                    Map.of("id", UUID.randomUUID().toString())));
+        .forEach(value ->
+            scene.send(
+                partition,
+                "key-" + partition,
+                "" + value,
+                Map.of("id", UUID.randomUUID().toString())));
     scene.flush();
   }
 }

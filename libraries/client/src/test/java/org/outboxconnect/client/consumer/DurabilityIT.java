@@ -70,10 +70,9 @@ class DurabilityIT {
             .builder()
             .dataSource(source)
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  throw new IllegalStateException();
-                });
+            .handler((connection, message) -> {
+              throw new IllegalStateException();
+            });
     switch (last) {
       case CONSUMER_APPLIES -> consume(applying);
       case CONSUMER_FINDS_DUPLICATE -> consume(applying.transactions(new FrameworkRunner(source)));

@@ -59,12 +59,10 @@ final class DyingConsumer {
             .dataSource(source)
             .attempts(ATTEMPTS)
             .backoff(Duration.ofMillis(5), Duration.ofMillis(50))
-            .handler(
-                (connection, message) -> {
-                  handle(connection, message, name);
-                  LockSupport.parkNanos(
-                      Duration.ofMillis(isParallel ? 50 : 0).toNanos()); // its work
-                });
+            .handler((connection, message) -> {
+              handle(connection, message, name);
+              LockSupport.parkNanos(Duration.ofMillis(isParallel ? 50 : 0).toNanos()); // its work
+            });
     if (isParallel) {
       builder.parallelKeys(4);
     } else {

@@ -94,7 +94,8 @@ class EarlyCommitIT {
         """
         CREATE ROLE no_delete LOGIN PASSWORD 'no_delete';
         GRANT SELECT, INSERT ON inbox, effect TO no_delete;
-        GRANT SELECT, INSERT, UPDATE, DELETE ON inbox_progress, inbox_attempt, inbox_parked TO no_delete""");
+        GRANT SELECT, INSERT, UPDATE, DELETE ON inbox_progress, inbox_attempt, inbox_parked TO no_delete\
+        """);
     PGSimpleDataSource source = stack.dataSource();
     source.setUser("no_delete");
     source.setPassword("no_delete");
@@ -114,18 +115,17 @@ class EarlyCommitIT {
   private InboxConsumer.Builder closingAt(int closing) {
     return scene
         .builder()
-        .handler(
-            (connection, message) -> {
-              calls.add(message.value());
-              int number = Integer.parseInt(message.value());
-              if (number == closing) {
-                consumer.get().close();
-              }
-              if (number >= FIRST_SLOW) {
-                scene.effect(connection, message);
-                Queries.execute(connection, "SELECT pg_sleep(0.2)");
-              }
-            });
+        .handler((connection, message) -> {
+          calls.add(message.value());
+          int number = Integer.parseInt(message.value());
+          if (number == closing) {
+            consumer.get().close();
+          }
+          if (number >= FIRST_SLOW) {
+            scene.effect(connection, message);
+            Queries.execute(connection, "SELECT pg_sleep(0.2)");
+          }
+        });
   }
 
   private void assertStoredUpTo(int end) {

@@ -111,13 +111,12 @@ class FailurePolicyIT {
             .attempts(1)
             .transactionPer(TransactionPer.RECORD)
             .maxWait(Duration.ofSeconds(1))
-            .handler(
-                (connection, message) -> {
-                  calls.add(message.value());
-                  if (message.value().startsWith("down")) {
-                    throw new UnknownHostException();
-                  }
-                }));
+            .handler((connection, message) -> {
+              calls.add(message.value());
+              if (message.value().startsWith("down")) {
+                throw new UnknownHostException();
+              }
+            }));
     scene.awaitCommitted(6);
     assertThat(calls)
         .containsOnlyOnce("down 2", "down 3")
@@ -181,19 +180,18 @@ class FailurePolicyIT {
             .attempts(1)
             .transactionPer(TransactionPer.RECORD)
             .timeout(Duration.ofSeconds(2))
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if (message.value().equals("next")) {
-                    return;
-                  }
-                  try (Statement statement = connection.createStatement()) {
-                    statement.execute(inDatabase ? "SELECT pg_sleep(600)" : "SELECT 1");
-                    new CountDownLatch(1).await();
-                  } catch (InterruptedException swallowed) {
-                    refusals.incrementAndGet();
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if (message.value().equals("next")) {
+                return;
+              }
+              try (Statement statement = connection.createStatement()) {
+                statement.execute(inDatabase ? "SELECT pg_sleep(600)" : "SELECT 1");
+                new CountDownLatch(1).await();
+              } catch (InterruptedException swallowed) {
+                refusals.incrementAndGet();
+              }
+            }));
 
     scene.awaitCommitted(2);
     assertThat(scene.effects()).containsExactly("next");

@@ -62,11 +62,10 @@ class GroupIT {
             .builder()
             .kafka(kafka(protocol))
             .listener(listener)
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  assertThat(slow.await(2 * MAX_POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)).isFalse();
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              assertThat(slow.await(2 * MAX_POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)).isFalse();
+            }));
 
     scene.awaitCommitted(1);
     assertThat(scene.effects()).containsExactly("1");
@@ -112,10 +111,8 @@ class GroupIT {
 
     assertThat(scene.effects()).hasSize(240).doesNotHaveDuplicates();
     IntStream.range(0, 20)
-        .forEach(
-            key ->
-                assertThat(scene.effectsOf("key-" + key).stream().map(Integer::valueOf))
-                    .isSorted());
+        .forEach(key ->
+            assertThat(scene.effectsOf("key-" + key).stream().map(Integer::valueOf)).isSorted());
     assertThat(rebalances).as("the fault happened").anyMatch(event -> event.startsWith("-"));
   }
 
@@ -134,12 +131,11 @@ class GroupIT {
             .builder()
             .kafka(kafka(protocol))
             .listener(listener)
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  inWork.countDown();
-                  goOn.await();
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              inWork.countDown();
+              goOn.await();
+            }));
     inWork.await();
 
     // Three more members: each partition moves, or at least may.
@@ -182,12 +178,11 @@ class GroupIT {
             .kafka(named("z", kafka("classic")))
             .attempts(1)
             .listener(listener)
-            .handler(
-                (connection, message) -> {
-                  inWork.countDown();
-                  goOn.await();
-                  throw new IllegalStateException();
-                }));
+            .handler((connection, message) -> {
+              inWork.countDown();
+              goOn.await();
+              throw new IllegalStateException();
+            }));
     inWork.await();
 
     if (lost) {

@@ -65,12 +65,11 @@ class InboxConsumerIT {
     scene.start(
         scene
             .builder()
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  handled.countDown();
-                  goOn.await();
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              handled.countDown();
+              goOn.await();
+            }));
 
     handled.await();
     assertThat(scene.committed().getOrDefault(0, 0L)).isZero();
@@ -109,11 +108,10 @@ class InboxConsumerIT {
     CompletableFuture<Long> committing = new CompletableFuture<>();
     CompletableFuture<Boolean> goOn = new CompletableFuture<>();
     Map<String, Object> kafka =
-        batchesOfOne(
-            offset -> {
-              committing.complete(offset);
-              goOn.join();
-            });
+        batchesOfOne(offset -> {
+          committing.complete(offset);
+          goOn.join();
+        });
     InboxConsumer consumer = scene.builder().kafka(kafka).build();
     CompletableFuture<Void> run = CompletableFuture.runAsync(consumer::run);
     assertThat(committing).succeedsWithin(Scene.PATIENCE).isEqualTo(1L);

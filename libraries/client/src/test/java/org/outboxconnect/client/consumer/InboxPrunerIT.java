@@ -171,12 +171,11 @@ class InboxPrunerIT {
         prunerOf(shipping)
             .batch(10)
             .pause(Duration.ofMinutes(5))
-            .listener(
-                (deleted, all, took) -> {
-                  Thread stopper = new Thread(() -> pruner.get().stop());
-                  stopper.start();
-                  throw new IllegalStateException("listeners may fail");
-                })
+            .listener((deleted, all, took) -> {
+              Thread stopper = new Thread(() -> pruner.get().stop());
+              stopper.start();
+              throw new IllegalStateException("listeners may fail");
+            })
             .build());
 
     assertThat(pruner.get().prune())

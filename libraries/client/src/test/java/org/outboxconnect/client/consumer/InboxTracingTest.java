@@ -58,14 +58,13 @@ class InboxTracingTest {
       InboxConsumer.builder()
           .kafka(Map.of("bootstrap.servers", "unused", "group.id", "shipping"))
           .dataSource(new PGSimpleDataSource())
-          .handler(
-              (connection, message) -> {
-                spans.add(Span.current());
-                tenants.add(Baggage.current().getEntryValue("tenant"));
-                if (message.headers().containsKey("fails")) {
-                  throw new SQLException("secret");
-                }
-              });
+          .handler((connection, message) -> {
+            spans.add(Span.current());
+            tenants.add(Baggage.current().getEntryValue("tenant"));
+            if (message.headers().containsKey("fails")) {
+              throw new SQLException("secret");
+            }
+          });
 
   @BeforeEach
   @AfterEach

@@ -51,12 +51,11 @@ class ParallelDelayIT {
 
     scene.start(
         parallel()
-            .handler(
-                (connection, message) -> {
-                  calls.add(message.value());
-                  mayReturn.await();
-                  scene.effect(connection, message);
-                }));
+            .handler((connection, message) -> {
+              calls.add(message.value());
+              mayReturn.await();
+              scene.effect(connection, message);
+            }));
     await("four calls at once", () -> calls.size() == 4);
     mayReturn.countDown();
 
@@ -76,10 +75,9 @@ class ParallelDelayIT {
             parallel()
                 .listener(counting(partitionsOfPeer))
                 .backoff(NEVER, NEVER)
-                .handler(
-                    (connection, message) -> {
-                      throw new IllegalStateException();
-                    }));
+                .handler((connection, message) -> {
+                  throw new IllegalStateException();
+                }));
     await("one partition each", () -> ownPartitions.get() == 1 && partitionsOfPeer.get() == 1);
     for (int partition = 0; partition < 2; partition++) {
       send(partition, "key-" + partition, "probe " + partition);
@@ -135,13 +133,12 @@ class ParallelDelayIT {
         scene.start(
             parallel()
                 .attempts(2)
-                .handler(
-                    (connection, message) -> {
-                      if (tries.incrementAndGet() == 1) {
-                        throw new IllegalStateException();
-                      }
-                      throw new InternalError();
-                    }));
+                .handler((connection, message) -> {
+                  if (tries.incrementAndGet() == 1) {
+                    throw new IllegalStateException();
+                  }
+                  throw new InternalError();
+                }));
     assertThat(first.failure()).hasRootCauseInstanceOf(InternalError.class);
     assertThat(scene.attempts()).containsExactly("2 none");
 
@@ -197,10 +194,9 @@ class ParallelDelayIT {
   private void crash() {
     InboxConsumer.Builder builder =
         parallel()
-            .handler(
-                (connection, message) -> {
-                  throw new InternalError();
-                });
+            .handler((connection, message) -> {
+              throw new InternalError();
+            });
     try (RunningConsumer doomed = RunningConsumer.start(builder.build())) {
       assertThat(doomed.failure()).hasRootCauseInstanceOf(InternalError.class);
     }

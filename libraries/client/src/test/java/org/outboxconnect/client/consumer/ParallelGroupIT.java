@@ -58,16 +58,15 @@ class ParallelGroupIT {
                     revocations.addAndGet(partitions);
                   }
                 })
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  try (Statement statement = connection.createStatement()) {
-                    statement.execute(
-                        isSlow.get() && Integer.parseInt(message.value()) >= EVENTS / 3
-                            ? "SELECT pg_sleep(0.1)"
-                            : "SELECT");
-                  }
-                });
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              try (Statement statement = connection.createStatement()) {
+                statement.execute(
+                    isSlow.get() && Integer.parseInt(message.value()) >= EVENTS / 3
+                        ? "SELECT pg_sleep(0.1)"
+                        : "SELECT");
+              }
+            });
     RunningConsumer first = scene.start(builder);
     scene.awaitCommitted(EVENTS / 3);
     send(EVENTS / 3, EVENTS);

@@ -93,15 +93,14 @@ class ParallelHandoverIT {
         .builder()
         .kafka(kafka)
         .parallelKeys(4)
-        .handler(
-            (connection, message) -> {
-              scene.effect(connection, message);
-              if (isDown.get() && message.value().equals("refused")) {
-                throw new ConnectException();
-              } else if (message.value().equals("hangs")) {
-                hang();
-              }
-            });
+        .handler((connection, message) -> {
+          scene.effect(connection, message);
+          if (isDown.get() && message.value().equals("refused")) {
+            throw new ConnectException();
+          } else if (message.value().equals("hangs")) {
+            hang();
+          }
+        });
   }
 
   private void hang() throws InterruptedException {

@@ -52,15 +52,14 @@ class ParallelKeysIT {
     scene.start(
         parallel()
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  assertThat(running.add("" + message.key())).as("the key is not running").isTrue();
-                  most.accumulateAndGet(running.size(), Math::max);
-                  together.countDown();
-                  together.await();
-                  scene.effect(connection, message);
-                  running.remove("" + message.key());
-                }));
+            .handler((connection, message) -> {
+              assertThat(running.add("" + message.key())).as("the key is not running").isTrue();
+              most.accumulateAndGet(running.size(), Math::max);
+              together.countDown();
+              together.await();
+              scene.effect(connection, message);
+              running.remove("" + message.key());
+            }));
     scene.awaitCommitted(200);
 
     assertThat(most).hasValue(4);
@@ -119,13 +118,12 @@ class ParallelKeysIT {
     scene.start(
         parallel()
             .attempts(3)
-            .handler(
-                (connection, message) -> {
-                  handle(connection, message);
-                  if (message.value().equals("fails once") && callsOf("fails once") == 1) {
-                    throw new IllegalStateException();
-                  }
-                }));
+            .handler((connection, message) -> {
+              handle(connection, message);
+              if (message.value().equals("fails once") && callsOf("fails once") == 1) {
+                throw new IllegalStateException();
+              }
+            }));
     scene.awaitEffects(2);
     await("its retries", () -> callsOf("throws") == 3);
     int waits = callsOf("refused");
@@ -147,17 +145,16 @@ class ParallelKeysIT {
     AtomicInteger most = new AtomicInteger();
     scene.start(
         parallel()
-            .handler(
-                (connection, message) -> {
-                  failed.add(message.key());
-                  handle(connection, message);
-                  most.accumulateAndGet(running.incrementAndGet(), Math::max);
-                  try (Statement work = connection.createStatement()) {
-                    work.execute("SELECT pg_sleep(0.02)");
-                  } finally {
-                    running.decrementAndGet();
-                  }
-                }));
+            .handler((connection, message) -> {
+              failed.add(message.key());
+              handle(connection, message);
+              most.accumulateAndGet(running.incrementAndGet(), Math::max);
+              try (Statement work = connection.createStatement()) {
+                work.execute("SELECT pg_sleep(0.02)");
+              } finally {
+                running.decrementAndGet();
+              }
+            }));
     await("a failure of each key", () -> failed.size() == 200 && calls.size() > 220);
 
     isDown.set(false);
@@ -254,14 +251,13 @@ class ParallelKeysIT {
     AtomicInteger handled = new AtomicInteger();
     scene.start(
         parallel()
-            .handler(
-                (connection, message) -> {
-                  if (message.key().equals("down")) {
-                    handle(connection, message);
-                  } else {
-                    handled.incrementAndGet();
-                  }
-                }));
+            .handler((connection, message) -> {
+              if (message.key().equals("down")) {
+                handle(connection, message);
+              } else {
+                handled.incrementAndGet();
+              }
+            }));
     await("nine tenths of 32 MiB", () -> handled.get() >= 57);
     int retries = callsOf("refused");
     await("twenty more retries", () -> callsOf("refused") > retries + 20);
@@ -310,13 +306,12 @@ class ParallelKeysIT {
         parallel()
             .attempts(1)
             .timeout(Duration.ofSeconds(2))
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if (message.key().equals("slow")) {
-                    new CountDownLatch(1).await();
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if (message.key().equals("slow")) {
+                new CountDownLatch(1).await();
+              }
+            }));
 
     scene.awaitCommitted(21);
 

@@ -93,14 +93,13 @@ class ParallelRestoreIT {
     scene.start(
         builder(Inboxes.OWN)
             .parallelKeys(1)
-            .context(
-                message -> {
-                  if (message.key().equals("b")) {
-                    occupied.countDown();
-                    restored.await();
-                  }
-                  return () -> {};
-                }));
+            .context(message -> {
+              if (message.key().equals("b")) {
+                occupied.countDown();
+                restored.await();
+              }
+              return () -> {};
+            }));
     scene.awaitCommitted(1);
     send("b", "b1", "north");
     send("a", "a2", "north");
@@ -149,10 +148,8 @@ class ParallelRestoreIT {
         inboxes == Inboxes.OF_TENANTS ? List.of("north", "south") : List.of("public");
     StringBuilder undo =
         new StringBuilder("DELETE FROM effect WHERE scene = '%s';".formatted(scene.name()));
-    schemas.forEach(
-        schema ->
-            undo.append(
-                "DELETE FROM %s.inbox WHERE consumer = '%s';".formatted(schema, scene.name())));
+    schemas.forEach(schema ->
+        undo.append("DELETE FROM %s.inbox WHERE consumer = '%s';".formatted(schema, scene.name())));
     stack.execute(undo.toString());
     assertThat(scene.effects()).isEmpty();
   }
@@ -163,13 +160,12 @@ class ParallelRestoreIT {
             .builder()
             .parallelKeys(4)
             .filter(message -> !message.value().equals("filtered"))
-            .handler(
-                (connection, message) -> {
-                  if (isDown.get() && message.key().equals("down")) {
-                    throw new ConnectException();
-                  }
-                  scene.effect(connection, message);
-                });
+            .handler((connection, message) -> {
+              if (isDown.get() && message.key().equals("down")) {
+                throw new ConnectException();
+              }
+              scene.effect(connection, message);
+            });
     return switch (inboxes) {
       case OWN -> builder;
       case OWN_WITH_A_CONTEXT -> builder.context(message -> () -> {});
@@ -182,11 +178,10 @@ class ParallelRestoreIT {
     SchemaMigrator.migrate(stack.dataSource(), SchemaScripts.INBOX, "north");
     SchemaMigrator.migrate(stack.dataSource(), SchemaScripts.INBOX, "south");
     return builder
-        .context(
-            message -> {
-              TENANT.set(message.headers().get("tenant"));
-              return TENANT::remove;
-            })
+        .context(message -> {
+          TENANT.set(message.headers().get("tenant"));
+          return TENANT::remove;
+        })
         .transactions(
             new TransactionRunner() {
               @Override

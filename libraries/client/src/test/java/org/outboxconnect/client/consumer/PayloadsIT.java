@@ -101,12 +101,11 @@ class PayloadsIT {
         scene
             .builder()
             .payloadStore(store)
-            .handler(
-                (connection, message) -> {
-                  assertThat(calls.incrementAndGet()).as("fails twice").isGreaterThan(2);
-                  decoded.add(decode(message, PayloadsIT::fromAvro));
-                  handled.add(message);
-                }));
+            .handler((connection, message) -> {
+              assertThat(calls.incrementAndGet()).as("fails twice").isGreaterThan(2);
+              decoded.add(decode(message, PayloadsIT::fromAvro));
+              handled.add(message);
+            }));
     scene.awaitCommitted(4);
 
     assertThat(decoded).containsExactly(order, time, largeJson, "deleted");

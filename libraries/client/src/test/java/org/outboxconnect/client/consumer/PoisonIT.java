@@ -176,13 +176,12 @@ class PoisonIT {
 
     scene.start(
         builder(transactionPer)
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if (POISON.equals(message.value())) {
-                    swallowAnError(connection);
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if (POISON.equals(message.value())) {
+                swallowAnError(connection);
+              }
+            }));
     scene.awaitCommitted(3);
 
     assertThat(scene.effects()).containsExactlyInAnyOrder("1", "2");
@@ -198,14 +197,13 @@ class PoisonIT {
 
     scene.start(
         builder(TransactionPer.BATCH)
-            .handler(
-                (connection, message) -> {
-                  if (deed.equals("commit")) {
-                    connection.commit();
-                  } else {
-                    connection.rollback();
-                  }
-                }));
+            .handler((connection, message) -> {
+              if (deed.equals("commit")) {
+                connection.commit();
+              } else {
+                connection.rollback();
+              }
+            }));
     scene.awaitCommitted(1);
 
     assertThat(scene.parked())
@@ -224,11 +222,10 @@ class PoisonIT {
 
     scene.start(
         builder(TransactionPer.BATCH)
-            .handler(
-                (connection, message) -> {
-                  Thread.currentThread().interrupt();
-                  failOnPoison(connection, message);
-                }));
+            .handler((connection, message) -> {
+              Thread.currentThread().interrupt();
+              failOnPoison(connection, message);
+            }));
     scene.awaitCommitted(2);
 
     assertThat(scene.effects()).containsExactly("1");
@@ -260,14 +257,13 @@ class PoisonIT {
 
     scene.start(
         builder(TransactionPer.BATCH)
-            .handler(
-                (connection, message) -> {
-                  try (Statement statement = connection.createStatement()) {
-                    statement.execute(
-                        "SET LOCAL temp_file_limit = 0; SET LOCAL work_mem = 64;"
-                            + " SELECT count(*) FROM generate_series(1, 100000)");
-                  }
-                }));
+            .handler((connection, message) -> {
+              try (Statement statement = connection.createStatement()) {
+                statement.execute(
+                    "SET LOCAL temp_file_limit = 0; SET LOCAL work_mem = 64;"
+                        + " SELECT count(*) FROM generate_series(1, 100000)");
+              }
+            }));
     scene.awaitParked(1);
 
     assertThat(scene.parked().get(0)).startsWith("a failed 3 ").endsWith("(SQLSTATE 53400)");
@@ -283,12 +279,11 @@ class PoisonIT {
 
     scene.start(
         builder(TransactionPer.BATCH)
-            .handler(
-                (connection, message) -> {
-                  try (Statement statement = connection.createStatement()) {
-                    statement.execute("INSERT INTO strict VALUES (1)");
-                  }
-                }));
+            .handler((connection, message) -> {
+              try (Statement statement = connection.createStatement()) {
+                statement.execute("INSERT INTO strict VALUES (1)");
+              }
+            }));
     scene.awaitParked(1);
     scene.awaitCommitted(1);
 

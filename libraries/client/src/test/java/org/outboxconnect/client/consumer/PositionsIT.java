@@ -37,13 +37,12 @@ class PositionsIT {
       scene.flush();
       scene.start(
           kind.builder(scene, Map.of())
-              .handler(
-                  (connection, message) -> {
-                    if (isDown.get() && message.value().equals("waits")) {
-                      throw new ConnectException();
-                    }
-                    scene.effect(connection, message);
-                  }));
+              .handler((connection, message) -> {
+                if (isDown.get() && message.value().equals("waits")) {
+                  throw new ConnectException();
+                }
+                scene.effect(connection, message);
+              }));
       scene.awaitCommitted(1);
 
       abortTransaction(scene, 0);

@@ -48,7 +48,8 @@ class PruneUnderLoadIT {
         (lpad(to_hex((extract(epoch FROM made) * 1000)::bigint), 12, '0') || '7000' || '8' || lpad(to_hex(n), 15, '0'))::uuid,
         made + interval '1 second'
       FROM generate_series(%d, %d) AS n,
-        LATERAL (SELECT now() - interval '%d hours' + n * (interval '%d hours' / %d)) AS id (made)""";
+        LATERAL (SELECT now() - interval '%d hours' + n * (interval '%d hours' / %d)) AS id (made)\
+      """;
 
   private static KafkaBroker broker;
 

@@ -104,16 +104,15 @@ class RecoveryIT {
         scene
             .builder()
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  if (!scene.attempts().isEmpty()) {
-                    alone.add(message.offset());
-                  }
-                  if (message.offset() == fatalOffset) {
-                    throw new OutOfMemoryError("as the test demands");
-                  }
-                  scene.effect(connection, message);
-                });
+            .handler((connection, message) -> {
+              if (!scene.attempts().isEmpty()) {
+                alone.add(message.offset());
+              }
+              if (message.offset() == fatalOffset) {
+                throw new OutOfMemoryError("as the test demands");
+              }
+              scene.effect(connection, message);
+            });
     return mode.equals("default") ? builder : builder.transactionPer(TransactionPer.valueOf(mode));
   }
 

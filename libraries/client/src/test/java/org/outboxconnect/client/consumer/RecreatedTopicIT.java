@@ -89,14 +89,13 @@ class RecreatedTopicIT {
     scene.start(
         builder()
             .kafka(kafka)
-            .handler(
-                (connection, message) -> {
-                  handle(connection, message);
-                  // Wait in the last call, because a rebalance ends a batch between two calls.
-                  if ("a2".equals(message.value())) {
-                    recreated.get();
-                  }
-                }));
+            .handler((connection, message) -> {
+              handle(connection, message);
+              // Wait in the last call, because a rebalance ends a batch between two calls.
+              if ("a2".equals(message.value())) {
+                recreated.get();
+              }
+            }));
     Wait.require("the handler", Scene.PATIENCE, () -> handled.contains("a2"));
 
     recreate(scene.topic());

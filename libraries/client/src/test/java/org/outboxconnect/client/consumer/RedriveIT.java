@@ -228,11 +228,10 @@ class RedriveIT {
             () ->
                 DeadLetters.redrive(
                     builder()
-                        .handler(
-                            (connection, message) -> {
-                              busy.add(Thread.currentThread());
-                              new CountDownLatch(1).await();
-                            })));
+                        .handler((connection, message) -> {
+                          busy.add(Thread.currentThread());
+                          new CountDownLatch(1).await();
+                        })));
     busy.take().interrupt();
 
     assertThatThrownBy(redrive::get)

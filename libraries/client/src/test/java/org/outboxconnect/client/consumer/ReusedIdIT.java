@@ -276,25 +276,23 @@ class ReusedIdIT {
       case RECORD -> builder.transactionPer(TransactionPer.RECORD);
       case PARALLEL -> builder.parallelKeys(4);
       case BATCH_HANDLER ->
-          builder.batchHandler(
-              (connection, messages) -> {
-                for (InboxMessage message : messages) {
-                  scene.effect(connection, message);
-                }
-              });
+          builder.batchHandler((connection, messages) -> {
+            for (InboxMessage message : messages) {
+              scene.effect(connection, message);
+            }
+          });
     };
   }
 
   /** The key z waits for a service, so the other keys run ahead of it. */
   private InboxConsumer.Builder waitingForZ() {
     return builder(Mode.PARALLEL)
-        .handler(
-            (connection, message) -> {
-              if (isZDown && "z".equals(message.key())) {
-                throw new ConnectException();
-              }
-              scene.effect(connection, message);
-            });
+        .handler((connection, message) -> {
+          if (isZDown && "z".equals(message.key())) {
+            throw new ConnectException();
+          }
+          scene.effect(connection, message);
+        });
   }
 
   /** Removes a record's inbox row and its effect, as a restore would. */
@@ -310,13 +308,12 @@ class ReusedIdIT {
   private InboxConsumer.Builder failingForA(InboxConsumer.Builder builder) {
     return builder
         .attempts(1)
-        .handler(
-            (connection, message) -> {
-              if ("a".equals(message.key())) {
-                throw new IllegalStateException();
-              }
-              scene.effect(connection, message);
-            });
+        .handler((connection, message) -> {
+          if ("a".equals(message.key())) {
+            throw new IllegalStateException();
+          }
+          scene.effect(connection, message);
+        });
   }
 
   /** A record's value names the schema of its tenant. */
@@ -325,11 +322,10 @@ class ReusedIdIT {
     SchemaMigrator.migrate(stack.dataSource(), SchemaScripts.INBOX, "south");
     ThreadLocal<String> tenant = new ThreadLocal<>();
     return failingForA(scene.builder())
-        .context(
-            message -> {
-              tenant.set(message.value());
-              return tenant::remove;
-            })
+        .context(message -> {
+          tenant.set(message.value());
+          return tenant::remove;
+        })
         .transactions(
             new TransactionRunner() {
               @Override

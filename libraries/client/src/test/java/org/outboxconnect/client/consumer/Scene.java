@@ -217,12 +217,11 @@ final class Scene implements AutoCloseable {
           .listConsumerGroupOffsets(name)
           .partitionsToOffsetAndMetadata()
           .get()
-          .forEach(
-              (partition, offset) -> {
-                if (offset != null) {
-                  committed.put(partition.partition(), offset.offset());
-                }
-              });
+          .forEach((partition, offset) -> {
+            if (offset != null) {
+              committed.put(partition.partition(), offset.offset());
+            }
+          });
       return committed;
     } catch (Exception e) {
       throw new AssertionError(e);

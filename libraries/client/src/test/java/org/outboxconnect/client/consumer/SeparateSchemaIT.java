@@ -34,15 +34,14 @@ class SeparateSchemaIT {
   void should_use_the_named_schema_and_leave_the_search_path_to_the_handler() throws Exception {
     stack.execute(
         """
-        CREATE SCHEMA app; CREATE SCHEMA "Outbox-Connect"; CREATE TABLE app.inbox (subject text PRIMARY KEY)""");
+        CREATE SCHEMA app; CREATE SCHEMA "Outbox-Connect"; CREATE TABLE app.inbox (subject text PRIMARY KEY)\
+        """);
     try (Connection connection = dataSource('"' + SCHEMA + '"').getConnection()) {
       SchemaScripts.INBOX.apply(connection);
     }
     PGSimpleDataSource application = dataSource("app");
-    assertThatThrownBy(
-            () ->
-                Inbox.forConsumer("c")
-                    .apply(application, UUID.randomUUID(), (connection, id) -> {}))
+    assertThatThrownBy(() ->
+            Inbox.forConsumer("c").apply(application, UUID.randomUUID(), (connection, id) -> {}))
         .hasMessageContainingAll("not the one that the migrations create", "inSchema");
 
     InboxConsumer.Builder consumer =
@@ -57,9 +56,8 @@ class SeparateSchemaIT {
     }
     scene.flush();
     scene.start(
-        consumer.handler(
-            (connection, message) ->
-                insert(connection, "1 / (%s - 2)".formatted(message.value()))));
+        consumer.handler((connection, message) ->
+            insert(connection, "1 / (%s - 2)".formatted(message.value()))));
     scene.awaitCommitted(4);
     RedriveResult redriven =
         DeadLetters.redrive(

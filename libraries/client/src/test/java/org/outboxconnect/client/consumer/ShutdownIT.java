@@ -70,11 +70,10 @@ class ShutdownIT {
         RunningConsumer.start(
             scene
                 .builder()
-                .handler(
-                    (connection, message) -> {
-                      scene.effect(connection, message);
-                      consumer.get().close();
-                    })
+                .handler((connection, message) -> {
+                  scene.effect(connection, message);
+                  consumer.get().close();
+                })
                 .build(),
             consumer);
 
@@ -90,12 +89,11 @@ class ShutdownIT {
     RunningConsumer running =
         scene.start(
             impatient()
-                .handler(
-                    (connection, message) -> {
-                      scene.effect(connection, message);
-                      inWork.countDown();
-                      Waiting.STATEMENT.untilBrokenOff(connection);
-                    }));
+                .handler((connection, message) -> {
+                  scene.effect(connection, message);
+                  inWork.countDown();
+                  Waiting.STATEMENT.untilBrokenOff(connection);
+                }));
     inWork.await();
     scene.awaitSleepingStatement();
     running.close();
@@ -126,14 +124,13 @@ class ShutdownIT {
     AtomicInteger calls = new AtomicInteger();
     RunningConsumer running =
         scene.start(
-            builder.handler(
-                (connection, message) -> {
-                  if (calls.incrementAndGet() < attempts) {
-                    throw new IllegalStateException("a failure that counts");
-                  }
-                  inWork.countDown();
-                  waiting.untilBrokenOff(connection);
-                }));
+            builder.handler((connection, message) -> {
+              if (calls.incrementAndGet() < attempts) {
+                throw new IllegalStateException("a failure that counts");
+              }
+              inWork.countDown();
+              waiting.untilBrokenOff(connection);
+            }));
     inWork.await();
     if (waiting == Waiting.STATEMENT) {
       scene.awaitSleepingStatement();
@@ -160,11 +157,10 @@ class ShutdownIT {
     RunningConsumer running =
         scene.start(
             impatient()
-                .handler(
-                    (connection, message) -> {
-                      inWork.countDown();
-                      Waiting.INTERRUPT.untilBrokenOff(connection);
-                    }));
+                .handler((connection, message) -> {
+                  inWork.countDown();
+                  Waiting.INTERRUPT.untilBrokenOff(connection);
+                }));
     inWork.await();
     running.close();
 
@@ -264,11 +260,10 @@ class ShutdownIT {
     scene.flush();
     return scene
         .builder()
-        .handler(
-            (connection, message) -> {
-              scene.effect(connection, message);
-              inWork.countDown();
-              goOn.await();
-            });
+        .handler((connection, message) -> {
+          scene.effect(connection, message);
+          inWork.countDown();
+          goOn.await();
+        });
   }
 }

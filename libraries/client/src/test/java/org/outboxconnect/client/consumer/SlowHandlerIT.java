@@ -47,12 +47,10 @@ class SlowHandlerIT {
         scene
             .builder()
             .listener(listener)
-            .handler(
-                (connection, message) -> {
-                  execute(
-                      connection, "UPDATE stock SET sold = sold + 1 WHERE id = " + message.value());
-                  execute(connection, "SELECT pg_sleep(0.05)");
-                });
+            .handler((connection, message) -> {
+              execute(connection, "UPDATE stock SET sold = sold + 1 WHERE id = " + message.value());
+              execute(connection, "SELECT pg_sleep(0.05)");
+            });
     IntStream.range(0, 3).forEach(i -> scene.start(builder));
     Wait.require("three members", Scene.PATIENCE, () -> scene.members() == 3);
     Random random = new Random(1);
@@ -77,12 +75,11 @@ class SlowHandlerIT {
         scene
             .builder()
             .listener(listener)
-            .handler(
-                (connection, message) -> {
-                  handled.incrementAndGet();
-                  scene.effect(connection, message);
-                  execute(connection, "SELECT pg_sleep(0.05)");
-                }));
+            .handler((connection, message) -> {
+              handled.incrementAndGet();
+              scene.effect(connection, message);
+              execute(connection, "SELECT pg_sleep(0.05)");
+            }));
     scene.awaitCommitted(320);
 
     assertThat(scene.effects()).isEqualTo(numbers(21));
@@ -107,13 +104,12 @@ class SlowHandlerIT {
                     (deadlocks.get() == 0 ? calls : afterDeadlock).add(firstTime);
                   }
                 })
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  if (message.offset() == 40 && deadlocks.incrementAndGet() <= 3) {
-                    execute(connection, "DO $$ BEGIN RAISE deadlock_detected; END $$");
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              if (message.offset() == 40 && deadlocks.incrementAndGet() <= 3) {
+                execute(connection, "DO $$ BEGIN RAISE deadlock_detected; END $$");
+              }
+            }));
     scene.awaitCommitted(60);
 
     assertThat(scene.effects()).isEqualTo(numbers(60));

@@ -30,13 +30,12 @@ class TransactionRunnerIT {
     List.of("1", "poison", "2").forEach(value -> scene.send(value, value));
     scene.flush();
     InboxConsumer.Builder failing =
-        flushing(
-            (connection, message) -> {
-              scene.effect(connection, message);
-              if ("poison".equals(message.value())) {
-                execute(connection, "SELECT 1 / 0");
-              }
-            });
+        flushing((connection, message) -> {
+          scene.effect(connection, message);
+          if ("poison".equals(message.value())) {
+            execute(connection, "SELECT 1 / 0");
+          }
+        });
 
     scene.start(failing.attempts(2));
     scene.awaitCommitted(3);
@@ -59,19 +58,17 @@ class TransactionRunnerIT {
 
     scene.start(
         builder()
-            .handler(
-                (connection, message) -> {
-                  scene.effect(connection, message);
-                  switch (calls.incrementAndGet()) {
-                    case 1 -> execute(connection, terminate);
-                    case 2 -> runner.atCommit(same -> execute(same, terminate));
-                    case 3 ->
-                        runner.atCommit(
-                            same ->
-                                execute(same, "DO $$ BEGIN RAISE serialization_failure; END $$"));
-                    default -> {}
-                  }
-                }));
+            .handler((connection, message) -> {
+              scene.effect(connection, message);
+              switch (calls.incrementAndGet()) {
+                case 1 -> execute(connection, terminate);
+                case 2 -> runner.atCommit(same -> execute(same, terminate));
+                case 3 ->
+                    runner.atCommit(
+                        same -> execute(same, "DO $$ BEGIN RAISE serialization_failure; END $$"));
+                default -> {}
+              }
+            }));
     scene.awaitCommitted(1);
 
     assertThat(calls).hasValue(4);

@@ -18,16 +18,13 @@ final class HibernateOrders implements Orders {
   @Override
   public void place(String orderId, int total) {
     // sample: place
-    sessions.inTransaction(
-        session -> {
-          session.persist(new Order(orderId, total));
-          session.doWork(
-              connection ->
-                  outbox.append(
-                      connection,
-                      OutboxEvent.of(
-                          "order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
-        });
+    sessions.inTransaction(session -> {
+      session.persist(new Order(orderId, total));
+      session.doWork(connection ->
+          outbox.append(
+              connection,
+              OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
+    });
     // sample: end
   }
 }

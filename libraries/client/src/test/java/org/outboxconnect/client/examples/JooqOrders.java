@@ -21,20 +21,17 @@ final class JooqOrders implements Orders {
   @Override
   public void place(String orderId, int total) {
     // sample: place
-    database.transaction(
-        transaction -> {
-          DSLContext inside = transaction.dsl(); // the outer one takes connections of its own
-          inside
-              .insertInto(table("orders"), field("id"), field("total"))
-              .values(orderId, total)
-              .execute();
-          inside.connection(
-              connection ->
-                  outbox.append(
-                      connection,
-                      OutboxEvent.of(
-                          "order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
-        });
+    database.transaction(transaction -> {
+      DSLContext inside = transaction.dsl(); // the outer one takes connections of its own
+      inside
+          .insertInto(table("orders"), field("id"), field("total"))
+          .values(orderId, total)
+          .execute();
+      inside.connection(connection ->
+          outbox.append(
+              connection,
+              OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": " + total + "}")));
+    });
     // sample: end
   }
 }

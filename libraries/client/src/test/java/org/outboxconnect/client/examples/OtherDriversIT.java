@@ -84,13 +84,11 @@ class OtherDriversIT {
               .setUser("vertx")
               .setPassword("vertx");
       PgConnection.connect(vertx, options)
-          .compose(
-              connection ->
-                  connection
-                      .begin()
-                      .compose(
-                          transaction ->
-                              append(connection, event).compose(done -> transaction.commit())))
+          .compose(connection ->
+              connection
+                  .begin()
+                  .compose(transaction ->
+                      append(connection, event).compose(done -> transaction.commit())))
           .toCompletionStage()
           .toCompletableFuture()
           .get();

@@ -61,30 +61,28 @@ final class InstalledVersions {
             : List.of();
 
     Map<String, Integer> versions = new LinkedHashMap<>();
-    candidates.forEach(
-        (schema, objects) -> {
-          List<SchemaObject> ours = objects.stream().filter(SchemaHistory::knows).toList();
-          // An installation has both tables and functions. Functions alone are left over from an
-          // installation whose tables were dropped, and tables alone are copies that a user has
-          // made.
-          boolean hasTable =
-              ours.stream()
-                  .filter(SchemaObject::isTableOrView)
-                  .map(SchemaObject::name)
-                  .anyMatch(part.mainTables()::contains);
-          boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
-          if (hasTable && (hasFunction || withConstraint.contains(schema))) {
-            int marked = marked(part, ours);
-            // An early version is recognized by its marker, which is an object that no version
-            // before it creates. A later version has no marker of its own, and states its number in
-            // a function (see STATED). An installation of a later version always contains the
-            // marker of the last early version too. So use the stated number only if that marker
-            // exists. Without the marker, the function must be left over from another installation.
-            int version =
-                marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
-            versions.put(schema, Math.min(version, part.latest()));
-          }
-        });
+    candidates.forEach((schema, objects) -> {
+      List<SchemaObject> ours = objects.stream().filter(SchemaHistory::knows).toList();
+      // An installation has both tables and functions. Functions alone are left over from an
+      // installation whose tables were dropped, and tables alone are copies that a user has
+      // made.
+      boolean hasTable =
+          ours.stream()
+              .filter(SchemaObject::isTableOrView)
+              .map(SchemaObject::name)
+              .anyMatch(part.mainTables()::contains);
+      boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
+      if (hasTable && (hasFunction || withConstraint.contains(schema))) {
+        int marked = marked(part, ours);
+        // An early version is recognized by its marker, which is an object that no version
+        // before it creates. A later version has no marker of its own, and states its number in
+        // a function (see STATED). An installation of a later version always contains the
+        // marker of the last early version too. So use the stated number only if that marker
+        // exists. Without the marker, the function must be left over from another installation.
+        int version = marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
+        versions.put(schema, Math.min(version, part.latest()));
+      }
+    });
     return versions;
   }
 

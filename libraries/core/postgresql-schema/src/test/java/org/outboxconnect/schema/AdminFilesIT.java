@@ -55,11 +55,10 @@ class AdminFilesIT {
         Connection installer = database.connect()) {
       Sql.run(relay, "BEGIN", "SELECT outbox_cdc_register('outbox', 'outbox', true)");
       var roles =
-          Background.run(
-              () -> {
-                Sql.run(installer, SchemaScripts.ADMIN.scripts().get(0).text());
-                return null;
-              });
+          Background.run(() -> {
+            Sql.run(installer, SchemaScripts.ADMIN.scripts().get(0).text());
+            return null;
+          });
       Background.awaitLockWait(database, "");
       Sql.run(relay, "COMMIT");
 

@@ -257,11 +257,10 @@ class AdoptedTableChangesIT {
     try (Connection writer = app.database.connect()) {
       Sql.run(writer, "BEGIN", "SELECT FROM app.events FOR UPDATE"); // the row cannot be marked
       CompletableFuture<?> adoption =
-          Background.run(
-              () -> {
-                app.run(call("send_unpublished => true"));
-                return null;
-              });
+          Background.run(() -> {
+            app.run(call("send_unpublished => true"));
+            return null;
+          });
       await()
           .atMost(Duration.ofMinutes(1))
           .until(
@@ -302,7 +301,8 @@ class AdoptedTableChangesIT {
     app.run(
         """
         CREATE FUNCTION app.interrupt() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'interrupted'; END$$;
-        CREATE TRIGGER interrupt BEFORE UPDATE ON outbox_adoptions EXECUTE FUNCTION app.interrupt()""");
+        CREATE TRIGGER interrupt BEFORE UPDATE ON outbox_adoptions EXECUTE FUNCTION app.interrupt()\
+        """);
     assertThatThrownBy(() -> app.run(call(argument))).hasMessageContaining("interrupted");
     app.run(insert(2), insert(3), "DELETE FROM app.events WHERE id = 3");
     assertThat(app.problem()).isEqualTo("adoption_unfinished");

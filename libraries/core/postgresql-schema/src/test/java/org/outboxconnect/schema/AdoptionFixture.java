@@ -24,7 +24,8 @@ final class AdoptionFixture implements AutoCloseable {
       UNION ALL SELECT concat(oid, tgenabled) FROM pg_trigger
       UNION ALL SELECT concat(oid, nspacl) FROM pg_namespace
       UNION ALL SELECT adoption::text FROM outbox_adoptions AS adoption
-      UNION ALL SELECT id::text FROM outbox UNION ALL SELECT event_id::text FROM outbox_adoption_queue ORDER BY 1""";
+      UNION ALL SELECT id::text FROM outbox UNION ALL SELECT event_id::text FROM outbox_adoption_queue ORDER BY 1\
+      """;
 
   final TestDatabase database;
 
@@ -40,9 +41,10 @@ final class AdoptionFixture implements AutoCloseable {
 
   static String table(String... definitions) {
     return """
-        CREATE TABLE app.events (aggregate_type text NOT NULL DEFAULT 'order', aggregate_id text NOT NULL DEFAULT 'a',
-          event_type varchar(30) NOT NULL DEFAULT 'Placed', payload jsonb NOT NULL,
-          created_at timestamptz NOT NULL DEFAULT now(), %s)"""
+    CREATE TABLE app.events (aggregate_type text NOT NULL DEFAULT 'order', aggregate_id text NOT NULL DEFAULT 'a',
+      event_type varchar(30) NOT NULL DEFAULT 'Placed', payload jsonb NOT NULL,
+      created_at timestamptz NOT NULL DEFAULT now(), %s)\
+    """
         .formatted(String.join(", ", definitions));
   }
 

@@ -19,13 +19,15 @@ class AdoptionIT {
   private static final String NUMBERED =
       """
       CREATE TABLE app.outbox (id bigserial PRIMARY KEY, aggregate_id uuid NOT NULL DEFAULT gen_random_uuid(),
-        event_type text NOT NULL DEFAULT 'Placed', payload json, created_at timestamp DEFAULT now(), published_at timestamptz)""";
+        event_type text NOT NULL DEFAULT 'Placed', payload json, created_at timestamp DEFAULT now(), published_at timestamptz)\
+      """;
   private static final String ADOPT =
       "CALL outbox_adopt('app.outbox', aggregate_type => 'order'%s)";
   private static final String DEBEZIUM =
       """
       CREATE TABLE app.outboxevent (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), aggregatetype varchar(255) DEFAULT 'Order',
-        aggregateid varchar(255) DEFAULT '1', type varchar(255) DEFAULT 'Placed', payload jsonb, tracingspancontext varchar(256))""";
+        aggregateid varchar(255) DEFAULT '1', type varchar(255) DEFAULT 'Placed', payload jsonb, tracingspancontext varchar(256))\
+      """;
 
   private TestDatabase database;
 
@@ -93,7 +95,8 @@ class AdoptionIT {
         "ALTER SCHEMA app OWNER TO adopter",
         """
         CREATE TABLE app."it's %s" ("Key" text NOT NULL, "a""b" int, "$body$" text, "Headers" text, "tenant:id" int, region text,
-          processed boolean NOT NULL DEFAULT false) PARTITION BY HASH ("Key")""",
+          processed boolean NOT NULL DEFAULT false) PARTITION BY HASH ("Key")\
+        """,
         "ALTER TABLE app.\"it's %s\" OWNER TO adopter",
         "GRANT USAGE ON SCHEMA app TO old_writer");
     try (Connection adopter = database.connectAs("adopter")) {
@@ -101,7 +104,8 @@ class AdoptionIT {
           adopter,
           """
           CALL outbox_adopt('app."it''s %s"', aggregate_type => 'order', event_type => 'It''s %L',
-            columns => '{"id": "Key", "aggregate_id": "a\\"b", "payload": "$body$"}', header_columns => '{tenant:id, region:zone}')""",
+            columns => '{"id": "Key", "aggregate_id": "a\\"b", "payload": "$body$"}', header_columns => '{tenant:id, region:zone}')\
+          """,
           "CREATE TABLE app.part PARTITION OF app.\"it's %s\" FOR VALUES WITH (MODULUS 1, REMAINDER 0)",
           "GRANT INSERT ON app.part TO old_writer");
     }
@@ -166,7 +170,8 @@ class AdoptionIT {
                 """
                 SELECT tgname FROM pg_trigger WHERE tgname <> 'outbox_replay' UNION ALL SELECT state FROM outbox_adoptions
                 UNION ALL SELECT 'queued' FROM outbox_adoption_queue UNION ALL SELECT 'written' FROM outbox
-                UNION ALL SELECT 'marked' FROM app.outbox WHERE published_at IS NOT NULL"""))
+                UNION ALL SELECT 'marked' FROM app.outbox WHERE published_at IS NOT NULL\
+                """))
         .isEmpty();
   }
 
@@ -186,10 +191,9 @@ class AdoptionIT {
       // Holds the adoption between its two locks.
       Sql.run(backlogLock, "BEGIN", "SELECT FROM app.outbox WHERE id = 1 FOR UPDATE");
       CompletableFuture<?> adoption =
-          Background.run(
-              () ->
-                  assertThatThrownBy(() -> Sql.run(adopter, impatient))
-                      .hasMessageContaining("New events are queued"));
+          Background.run(() ->
+              assertThatThrownBy(() -> Sql.run(adopter, impatient))
+                  .hasMessageContaining("New events are queued"));
       Background.awaitLockWait(database, "CALL");
       database.run(insert(3));
       Sql.run(open, "BEGIN", insert(4));
@@ -236,7 +240,8 @@ class AdoptionIT {
             database.texts(
                 """
                 SELECT column_texts ->> 'payload', column_texts ->> 'headers'
-                FROM outbox_read_slot('debezium', 'dbz_publication', NULL, current_user, ARRAY['outbox'::regclass::oid])"""))
+                FROM outbox_read_slot('debezium', 'dbz_publication', NULL, current_user, ARRAY['outbox'::regclass::oid])\
+                """))
         .containsExactly("2|{\"tracestate\": \"a=b\", \"traceparent\": \"00-ab\"}", "3|{}");
   }
 

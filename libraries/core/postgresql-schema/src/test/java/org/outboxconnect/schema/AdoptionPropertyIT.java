@@ -177,13 +177,11 @@ class AdoptionPropertyIT {
       if (table.trait == Trait.UPSERT) {
         // Until the adoption has finished, a version may replace its predecessor, as it always
         // could.
-        expected.forEach(
-            (aggregate, numbers) ->
-                numbers.removeIf(
-                    number ->
-                        number < firstAfter
-                            && !number.equals(numbers.get(numbers.size() - 1))
-                            && !delivered.get(aggregate).contains(number)));
+        expected.forEach((aggregate, numbers) ->
+            numbers.removeIf(number ->
+                number < firstAfter
+                    && !number.equals(numbers.get(numbers.size() - 1))
+                    && !delivered.get(aggregate).contains(number)));
       }
       assertThat(delivered).isEqualTo(expected);
       assertThat(app.problem()).isEmpty();

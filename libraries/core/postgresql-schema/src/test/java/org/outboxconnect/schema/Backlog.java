@@ -26,11 +26,11 @@ enum Backlog {
   /** The statement that writes events with the payloads from 1 up. */
   static String write(String function, int events) {
     return """
-        SELECT count(ids) FROM (
-          SELECT %s(array_agg(NULL::uuid), array_agg('order'::text), array_agg(n::text ORDER BY n), array_agg('Placed'::text),
-            array_agg(n::text ORDER BY n), array_agg(NULL::text)) AS ids
-          FROM generate_series(1, %d) AS n GROUP BY n / 500 ORDER BY n / 500) AS written
-        """
+    SELECT count(ids) FROM (
+      SELECT %s(array_agg(NULL::uuid), array_agg('order'::text), array_agg(n::text ORDER BY n), array_agg('Placed'::text),
+        array_agg(n::text ORDER BY n), array_agg(NULL::text)) AS ids
+      FROM generate_series(1, %d) AS n GROUP BY n / 500 ORDER BY n / 500) AS written
+    """
         .formatted(function, events);
   }
 

@@ -63,20 +63,18 @@ class BacklogCostIT {
     Map<String, Cost> large = costs(backlog, 5 * SMALL);
 
     assertThat(small.values()).anyMatch(cost -> cost.rows > 0 && cost.buffers > 0);
-    SoftAssertions.assertSoftly(
-        softly ->
-            small.forEach(
-                (statement, cost) -> {
-                  // An index of the larger one can have one more level.
-                  softly
-                      .assertThat(large.get(statement).rows)
-                      .as("Rows: " + statement)
-                      .isLessThan(cost.rows * 3 / 2 + 100);
-                  softly
-                      .assertThat(large.get(statement).buffers)
-                      .as("Buffers: " + statement)
-                      .isLessThan(cost.buffers * 8 / 5 + 50);
-                }));
+    SoftAssertions.assertSoftly(softly ->
+        small.forEach((statement, cost) -> {
+          // An index of the larger one can have one more level.
+          softly
+              .assertThat(large.get(statement).rows)
+              .as("Rows: " + statement)
+              .isLessThan(cost.rows * 3 / 2 + 100);
+          softly
+              .assertThat(large.get(statement).buffers)
+              .as("Buffers: " + statement)
+              .isLessThan(cost.buffers * 8 / 5 + 50);
+        }));
   }
 
   @Test

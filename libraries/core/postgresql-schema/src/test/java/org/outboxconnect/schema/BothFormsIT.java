@@ -58,7 +58,8 @@ class BothFormsIT {
           IF NEW.aggregate_id = 'b' THEN RETURN NULL; END IF;
           NEW.event_type := upper(NEW.event_type);
           RETURN NEW;
-        END $$""",
+        END $$\
+        """,
         "CREATE TRIGGER meddle BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION meddle()"),
 
     CHANGED_CONSTRAINTS(

@@ -57,7 +57,8 @@ final class CdcRelay {
                      outbox_cdc_pending('%1$s', '%2$s', -1e18::bigint, coalesce(last_from_table, 1e18::bigint), '{}', 100000) AS page,
                      %2$s AS event
                 WHERE baseline.table_name = '%2$s' AND event.position = ANY (page.positions)
-                ORDER BY event.position"""
+                ORDER BY event.position\
+                """
                     .formatted(slot, table))
             .stream()
             .map(row -> row.split("\\|", 3))

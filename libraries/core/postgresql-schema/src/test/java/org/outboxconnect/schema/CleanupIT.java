@@ -121,10 +121,8 @@ class CleanupIT {
 
       assertThat(Sql.texts(second, "SELECT outbox_cleanup('1 day', 3)")).containsExactly("3");
       // The control: a plain DELETE waits.
-      assertThatThrownBy(
-              () ->
-                  Sql.run(
-                      second, "DELETE FROM outbox WHERE published_at < now() - '1 day'::interval"))
+      assertThatThrownBy(() ->
+              Sql.run(second, "DELETE FROM outbox WHERE published_at < now() - '1 day'::interval"))
           .hasMessageContaining("lock timeout");
       first.commit();
     }

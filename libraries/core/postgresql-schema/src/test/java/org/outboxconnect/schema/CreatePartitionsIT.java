@@ -116,11 +116,10 @@ class CreatePartitionsIT extends DatabasePerTest {
       maker.setAutoCommit(false);
       Sql.run(maker, "SET lock_timeout = '1s'");
       // The control: this is what waits for the writer, and has all others wait behind it.
-      assertThatThrownBy(
-              () ->
-                  Sql.run(
-                      maker,
-                      "CREATE TABLE daily_x PARTITION OF daily FOR VALUES FROM ('2025-01-01Z') TO ('2025-01-02Z')"))
+      assertThatThrownBy(() ->
+              Sql.run(
+                  maker,
+                  "CREATE TABLE daily_x PARTITION OF daily FOR VALUES FROM ('2025-01-01Z') TO ('2025-01-02Z')"))
           .hasMessageContaining("lock timeout");
       maker.rollback();
 

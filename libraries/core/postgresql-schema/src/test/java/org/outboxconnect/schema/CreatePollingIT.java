@@ -47,11 +47,10 @@ class CreatePollingIT {
             "event_id uuid !, aggregate_type text !, aggregate_id text !, reason text !,"
                 + " attempts integer ! 0, first_at timestamp with time zone ! now(),"
                 + " last_at timestamp with time zone ! now(), state text !");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "INSERT INTO outbox_parked VALUES (gen_random_uuid(), 'Order', '42',"
-                        + " 'x', 0, now(), now(), 'lost')"))
+    assertThatThrownBy(() ->
+            database.run(
+                "INSERT INTO outbox_parked VALUES (gen_random_uuid(), 'Order', '42',"
+                    + " 'x', 0, now(), now(), 'lost')"))
         .hasMessageContaining("outbox_parked_state_check");
   }
 

@@ -40,8 +40,9 @@ final class DailyOutbox {
   /** Inserts a row as its owner, who may choose {@code created_at}. */
   static String insertAt(String createdAt, boolean published) {
     return """
-        INSERT INTO daily (id, aggregate_type, aggregate_id, event_type, payload, created_at, published_at)
-        VALUES (outbox_uuidv7(), 'Order', '42', 'OrderPlaced', '{}', '%s', %s)"""
+    INSERT INTO daily (id, aggregate_type, aggregate_id, event_type, payload, created_at, published_at)
+    VALUES (outbox_uuidv7(), 'Order', '42', 'OrderPlaced', '{}', '%s', %s)\
+    """
         .formatted(createdAt, published ? "now()" : "NULL");
   }
 

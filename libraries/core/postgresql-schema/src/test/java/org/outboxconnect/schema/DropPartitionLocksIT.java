@@ -88,11 +88,10 @@ class DropPartitionLocksIT extends DatabasePerTest {
       old.setAutoCommit(false);
       Sql.run(old, "SELECT count(*) FROM daily");
       CompletableFuture<Void> removed =
-          Background.run(
-              () -> {
-                Sql.run(plainly, plain);
-                return null;
-              });
+          Background.run(() -> {
+            Sql.run(plainly, plain);
+            return null;
+          });
       Background.awaitLockWait(database, plain);
 
       Sql.run(writer, "SET lock_timeout = '500ms'");
@@ -240,12 +239,11 @@ class DropPartitionLocksIT extends DatabasePerTest {
   }
 
   private static CompletableFuture<List<String>> drop(int attempts) {
-    return Background.run(
-        () -> {
-          try (Connection connection = database.connect()) {
-            return DailyOutbox.messages(connection, DailyOutbox.drop("{}", attempts));
-          }
-        });
+    return Background.run(() -> {
+      try (Connection connection = database.connect()) {
+        return DailyOutbox.messages(connection, DailyOutbox.drop("{}", attempts));
+      }
+    });
   }
 
   private static int writeUntilDone(CompletableFuture<?> done) throws SQLException {

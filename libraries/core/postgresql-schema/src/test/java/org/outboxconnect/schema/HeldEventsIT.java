@@ -181,7 +181,8 @@ class HeldEventsIT {
         SELECT outbox_cdc_hold('outbox', '%s', jsonb_build_array(jsonb_build_object(
           'id', '%s', 'table_name', 'public.%s', 'lsn', '0/%d', 'hash', %d, 'topic', 'Order.events', 'position', %d, 'state', '%s',
           'micros', (extract(epoch FROM now() - interval '2 hours') * 1e6)::bigint,
-          'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['{}'])))"""
+          'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['{}'])))\
+        """
             .formatted(SESSION, id(number), table, number, number, number, state));
   }
 

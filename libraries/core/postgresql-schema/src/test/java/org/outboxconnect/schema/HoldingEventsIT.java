@@ -102,10 +102,11 @@ class HoldingEventsIT {
   /** The expressions can use the event's number, n. */
   private static String holding(int first, int last, String hash, String lsn) {
     return """
-        SELECT outbox_cdc_hold('outbox', md5('session')::uuid, jsonb_agg(jsonb_build_object(
-          'id', md5(n::text)::uuid, 'table_name', 'public.outbox', 'position', n, 'hash', %s, 'lsn', %s, 'topic', 't', 'state', 'queued',
-          'names', ARRAY['payload'], 'types', ARRAY['JSON'], 'texts', ARRAY[n::text]) ORDER BY n))
-        FROM generate_series(%d, %d) AS n"""
+    SELECT outbox_cdc_hold('outbox', md5('session')::uuid, jsonb_agg(jsonb_build_object(
+      'id', md5(n::text)::uuid, 'table_name', 'public.outbox', 'position', n, 'hash', %s, 'lsn', %s, 'topic', 't', 'state', 'queued',
+      'names', ARRAY['payload'], 'types', ARRAY['JSON'], 'texts', ARRAY[n::text]) ORDER BY n))
+    FROM generate_series(%d, %d) AS n\
+    """
         .formatted(hash, lsn, first, last);
   }
 }

@@ -181,11 +181,10 @@ class InboxPartitionLocksIT extends DatabasePerTest {
       Sql.run(old, "SELECT count(*) FROM inbox");
       String plain = "DROP TABLE inbox_p20250330";
       CompletableFuture<Void> dropped =
-          Background.run(
-              () -> {
-                Sql.run(plainly, plain);
-                return null;
-              });
+          Background.run(() -> {
+            Sql.run(plainly, plain);
+            return null;
+          });
       Background.awaitLockWait(database, plain);
 
       Sql.run(consumer, "SET lock_timeout = '500ms'");

@@ -88,11 +88,10 @@ class InboxPartitionsIT extends DatabasePerTest {
         insert.formatted(RANDOM_ID, "2025-01-01"), insert.formatted(RANDOM_ID, "2025-01-02"));
 
     assertThat(database.texts("SELECT count(*) FROM naive")).containsExactly("2");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "CREATE TABLE naive_3 (LIKE inbox, PRIMARY KEY (consumer, message_id))"
-                        + " PARTITION BY RANGE (received_at)"))
+    assertThatThrownBy(() ->
+            database.run(
+                "CREATE TABLE naive_3 (LIKE inbox, PRIMARY KEY (consumer, message_id))"
+                    + " PARTITION BY RANGE (received_at)"))
         .hasMessageContaining("must include all partitioning columns");
   }
 

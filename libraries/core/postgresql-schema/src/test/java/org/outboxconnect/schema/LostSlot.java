@@ -17,16 +17,15 @@ final class LostSlot {
     try {
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> {
-                database.run(
-                    "SELECT pg_logical_emit_message(false, 'test', 'x')",
-                    "SELECT pg_switch_wal()",
-                    "CHECKPOINT");
-                return database
-                    .texts("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'outbox'")
-                    .contains("lost");
-              });
+          .until(() -> {
+            database.run(
+                "SELECT pg_logical_emit_message(false, 'test', 'x')",
+                "SELECT pg_switch_wal()",
+                "CHECKPOINT");
+            return database
+                .texts("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'outbox'")
+                .contains("lost");
+          });
     } finally {
       database.run("ALTER SYSTEM RESET max_slot_wal_keep_size", "SELECT pg_reload_conf()");
     }

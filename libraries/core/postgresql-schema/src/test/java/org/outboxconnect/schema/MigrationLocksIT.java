@@ -261,17 +261,16 @@ class MigrationLocksIT {
   private void startWriters() throws Exception {
     for (String write : WRITES) {
       writers.add(
-          threads.submit(
-              () -> {
-                try (Connection connection = database.connect()) {
-                  Sql.run(connection, "SET statement_timeout = '2s'");
-                  while (writing.get()) {
-                    Sql.run(connection, write, "SELECT pg_sleep(0.02)");
-                    writes.incrementAndGet();
-                  }
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            try (Connection connection = database.connect()) {
+              Sql.run(connection, "SET statement_timeout = '2s'");
+              while (writing.get()) {
+                Sql.run(connection, write, "SELECT pg_sleep(0.02)");
+                writes.incrementAndGet();
+              }
+            }
+            return null;
+          }));
     }
     awaitWrites();
   }
@@ -308,14 +307,13 @@ class MigrationLocksIT {
     await("a migration that the holder blocks")
         .atMost(DEADLINE)
         .pollInterval(Duration.ofMillis(20))
-        .until(
-            () -> {
-              if (!database.texts(BLOCKED_MIGRATIONS).isEmpty()) {
-                blockedAt.add(System.nanoTime());
-                return System.nanoTime() - blockedAt.get(0) > TimeUnit.SECONDS.toNanos(4);
-              }
-              return instances.stream().allMatch(Future::isDone);
-            });
+        .until(() -> {
+          if (!database.texts(BLOCKED_MIGRATIONS).isEmpty()) {
+            blockedAt.add(System.nanoTime());
+            return System.nanoTime() - blockedAt.get(0) > TimeUnit.SECONDS.toNanos(4);
+          }
+          return instances.stream().allMatch(Future::isDone);
+        });
     assertNoWriteFailed();
   }
 

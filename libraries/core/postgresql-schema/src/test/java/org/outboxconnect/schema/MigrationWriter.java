@@ -38,7 +38,8 @@ final class MigrationWriter {
             HINT = 'SELECT %1$s_installed_version() shows the installed one. Apply each later migration once, in order.';
         END IF;
       END
-      $block$;""";
+      $block$;\
+      """;
 
   private static final String REGENERATE =
       """
@@ -48,7 +49,8 @@ final class MigrationWriter {
       EXCEPTION WHEN duplicate_function THEN -- a function of the user's has the name of a write function
         RAISE WARNING 'The write functions were not regenerated: %', SQLERRM USING HINT = 'Correct that, then run SELECT outbox_regenerate().';
       END
-      $block$;""";
+      $block$;\
+      """;
 
   private static final String ROUTINES_BY_ROLE =
       """

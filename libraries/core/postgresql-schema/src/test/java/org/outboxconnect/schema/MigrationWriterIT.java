@@ -42,10 +42,8 @@ class MigrationWriterIT {
           .anyMatch(fact -> fact.contains("rejects topic"));
       String migration =
           SchemaSources.read(MigrationChain.files(sources).get(SchemaPart.OUTBOX.latest()));
-      assertThatThrownBy(
-              () ->
-                  installed.run(
-                      "SET search_path = public, " + MigrationChain.SCHEMA + ";" + migration))
+      assertThatThrownBy(() ->
+              installed.run("SET search_path = public, " + MigrationChain.SCHEMA + ";" + migration))
           .hasMessageContaining("public.outbox_installed_version() does not exist");
       installed.run(migration);
       assertThat(Catalog.of(installed).differences(Catalog.of(wanted))).isEmpty();

@@ -88,11 +88,10 @@ class OrdinaryDatabaseIT {
     database = TestDatabase.withOutboxAndSlot(18);
     String headers = "{\"\\u005f_connect.outbox." + rest + "\"}";
 
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "SELECT outbox_write('{NULL}'::uuid[], '{o}'::text[], '{a}'::text[], '{E}'::text[], ARRAY['null'], ARRAY['%s'])"
-                        .formatted(headers)))
+    assertThatThrownBy(() ->
+            database.run(
+                "SELECT outbox_write('{NULL}'::uuid[], '{o}'::text[], '{a}'::text[], '{E}'::text[], ARRAY['null'], ARRAY['%s'])"
+                    .formatted(headers)))
         .hasMessageContaining("does not accept");
   }
 }

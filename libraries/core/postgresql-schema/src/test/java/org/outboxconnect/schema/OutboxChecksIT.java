@@ -49,17 +49,15 @@ class OutboxChecksIT {
       assertThatThrownBy(() -> way.send(database.admin(), event))
           .as("%s by %s", why, way)
           .asInstanceOf(type(PSQLException.class))
-          .satisfies(
-              error -> {
-                assertThat(error.getSQLState()).isEqualTo("23514");
-                assertThat(error.getServerErrorMessage().getSchema()).isEqualTo("public");
-                assertThat(error.getServerErrorMessage().getTable()).isEqualTo("outbox");
-                assertThat(error.getServerErrorMessage().getConstraint()).isEqualTo(constraint);
-                assertThat(error.getServerErrorMessage().getMessage())
-                    .isEqualTo(
-                        "new row for relation \"outbox\" violates check constraint \"%s\"",
-                        constraint);
-              });
+          .satisfies(error -> {
+            assertThat(error.getSQLState()).isEqualTo("23514");
+            assertThat(error.getServerErrorMessage().getSchema()).isEqualTo("public");
+            assertThat(error.getServerErrorMessage().getTable()).isEqualTo("outbox");
+            assertThat(error.getServerErrorMessage().getConstraint()).isEqualTo(constraint);
+            assertThat(error.getServerErrorMessage().getMessage())
+                .isEqualTo(
+                    "new row for relation \"outbox\" violates check constraint \"%s\"", constraint);
+          });
     }
   }
 
@@ -135,16 +133,15 @@ class OutboxChecksIT {
       assertThatThrownBy(() -> way.send(database.admin(), event))
           .as("by %s", way)
           .asInstanceOf(type(PSQLException.class))
-          .satisfies(
-              error -> {
-                assertThat(error.getSQLState()).isEqualTo("23502");
-                assertThat(error.getServerErrorMessage().getColumn()).isEqualTo(column);
-                assertThat(error.getServerErrorMessage().getMessage())
-                    .isEqualTo(
-                        "null value in column \"%s\" of relation \"outbox\" violates not-null"
-                            + " constraint",
-                        column);
-              });
+          .satisfies(error -> {
+            assertThat(error.getSQLState()).isEqualTo("23502");
+            assertThat(error.getServerErrorMessage().getColumn()).isEqualTo(column);
+            assertThat(error.getServerErrorMessage().getMessage())
+                .isEqualTo(
+                    "null value in column \"%s\" of relation \"outbox\" violates not-null"
+                        + " constraint",
+                    column);
+          });
     }
   }
 

@@ -141,23 +141,21 @@ class OutboxCreateIT {
       first.setAutoCommit(false);
       Sql.run(first, "SELECT outbox_create('public', 'events')");
       CompletableFuture<Void> waiting =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  Sql.run(second, "SELECT outbox_create('public', 'events')");
-                } catch (SQLException e) {
-                  throw new AssertionError(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              Sql.run(second, "SELECT outbox_create('public', 'events')");
+            } catch (SQLException e) {
+              throw new AssertionError(e);
+            }
+          });
       Awaitility.await()
-          .until(
-              () ->
-                  !database
-                      .texts(
-                          "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND"
-                              + " database = (SELECT oid FROM pg_database WHERE datname ="
-                              + " current_database())")
-                      .isEmpty());
+          .until(() ->
+              !database
+                  .texts(
+                      "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND"
+                          + " database = (SELECT oid FROM pg_database WHERE datname ="
+                          + " current_database())")
+                  .isEmpty());
       first.commit();
       waiting.get(1, TimeUnit.MINUTES);
     }

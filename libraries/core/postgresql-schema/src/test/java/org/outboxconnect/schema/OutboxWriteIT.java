@@ -55,15 +55,14 @@ class OutboxWriteIT {
         .containsExactly(ID + "|t|null");
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
-        .satisfies(
-            row ->
-                assertThat(row)
-                    .containsEntry("id", ID.toString())
-                    .containsEntry("aggregate_type", "Order")
-                    .containsEntry("aggregate_id", "42")
-                    .containsEntry("event_type", "OrderPlaced")
-                    .containsEntry("payload", "{\"total\": 7}")
-                    .containsEntry("headers", "{\"a\": 1}"));
+        .satisfies(row ->
+            assertThat(row)
+                .containsEntry("id", ID.toString())
+                .containsEntry("aggregate_type", "Order")
+                .containsEntry("aggregate_id", "42")
+                .containsEntry("event_type", "OrderPlaced")
+                .containsEntry("payload", "{\"total\": 7}")
+                .containsEntry("headers", "{\"a\": 1}"));
   }
 
   @Test
@@ -127,12 +126,11 @@ class OutboxWriteIT {
         .isSorted()
         .doesNotHaveDuplicates()
         .map(UUID::fromString)
-        .allSatisfy(
-            id -> {
-              assertThat(id.version()).isEqualTo(7);
-              assertThat(id.variant()).isEqualTo(2);
-              assertThat(id.getMostSignificantBits() >>> 16).isBetween(before, after);
-            });
+        .allSatisfy(id -> {
+          assertThat(id.version()).isEqualTo(7);
+          assertThat(id.variant()).isEqualTo(2);
+          assertThat(id.getMostSignificantBits() >>> 16).isBetween(before, after);
+        });
   }
 
   @Test
@@ -143,11 +141,10 @@ class OutboxWriteIT {
 
   @Test
   void should_name_all_lengths_when_the_arrays_differ() {
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "SELECT outbox_write(ARRAY[NULL, NULL]::uuid[], ARRAY['a'], ARRAY['1', '2'],"
-                        + " ARRAY['x', 'y'], ARRAY['\"secret\"', '2'], NULL::text[])"))
+    assertThatThrownBy(() ->
+            database.run(
+                "SELECT outbox_write(ARRAY[NULL, NULL]::uuid[], ARRAY['a'], ARRAY['1', '2'],"
+                    + " ARRAY['x', 'y'], ARRAY['\"secret\"', '2'], NULL::text[])"))
         .hasMessageContaining(
             "expected six arrays of the same length, found ids 2, aggregate_types 1,"
                 + " aggregate_ids 2, event_types 2, payloads 2, headers NULL")
@@ -165,12 +162,11 @@ class OutboxWriteIT {
     assertThat(database.texts("SELECT id, transient FROM outbox")).containsExactly(id + "|t");
     assertThat(DecodedInserts.next(database.admin()))
         .singleElement()
-        .satisfies(
-            row ->
-                assertThat(row)
-                    .containsEntry("id", id)
-                    .containsEntry("aggregate_id", "42")
-                    .containsEntry("headers", "{}"));
+        .satisfies(row ->
+            assertThat(row)
+                .containsEntry("id", id)
+                .containsEntry("aggregate_id", "42")
+                .containsEntry("headers", "{}"));
   }
 
   @Test

@@ -117,6 +117,7 @@ class PartitionEndIT extends DatabasePerTest {
           EXECUTE format('DROP TABLE %s', today.partition);
           EXECUTE format('CREATE TABLE just_ended PARTITION OF daily FOR VALUES FROM (%L) TO (%L)', today.starts, clock_timestamp());
           PERFORM outbox_create_partitions('daily');
-        END $$""");
+        END $$\
+        """);
   }
 }

@@ -27,7 +27,8 @@ class PartitionPublicationIT extends DatabasePerTest {
         SELECT DISTINCT relation, split_part(encode(substr(data, 6), 'escape'), '\\000', 2) AS name
         FROM change WHERE kind = 'R') AS named USING (relation)
       WHERE kind = 'I'
-      GROUP BY name ORDER BY name""";
+      GROUP BY name ORDER BY name\
+      """;
 
   private DailyOutbox outbox;
 

@@ -101,12 +101,11 @@ class PartitionedOutboxIT extends DatabasePerTest {
     try (Connection writer = database.connectAs("daily_writer")) {
       Sql.run(writer, APPEND);
       for (String table : List.of("daily", partition)) {
-        assertThatThrownBy(
-                () ->
-                    Sql.run(
-                        writer,
-                        "INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'Order', '42', 'OrderPlaced', '{}')"
-                            .formatted(table)))
+        assertThatThrownBy(() ->
+                Sql.run(
+                    writer,
+                    "INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'Order', '42', 'OrderPlaced', '{}')"
+                        .formatted(table)))
             .hasMessageContaining("permission denied for table " + table);
       }
       assertThatThrownBy(() -> Sql.run(writer, "SELECT outbox_create_partitions('daily')"))

@@ -30,12 +30,11 @@ class PublicationNameIT {
   @Test
   void should_refuse_to_register_or_create_such_a_publication() throws SQLException {
     for (String name : List.of("OrderEvents", "a,b", "a b", "it's", "\"a\"", "a".repeat(64))) {
-      assertThatThrownBy(
-              () ->
-                  Sql.texts(
-                      database.admin(),
-                      "SELECT outbox_create('public', 'outbox', publication_name => ?)",
-                      name))
+      assertThatThrownBy(() ->
+              Sql.texts(
+                  database.admin(),
+                  "SELECT outbox_create('public', 'outbox', publication_name => ?)",
+                  name))
           .hasMessageContaining("Publication");
       Sql.texts(database.admin(), "SELECT set_config('outbox.publication_name', ?, false)", name);
       assertThatThrownBy(() -> SchemaScripts.ADMIN.apply(database.admin()))

@@ -66,7 +66,8 @@ class ReleasedAdoptionsIT {
             app.numbers(
                 """
                 SELECT payload FROM outbox, outbox_adoptions AS adoption
-                WHERE outbox.id = outbox_event_id(adoption.id, headers ->> '__outbox.id') ORDER BY position"""))
+                WHERE outbox.id = outbox_event_id(adoption.id, headers ->> '__outbox.id') ORDER BY position\
+                """))
         .containsExactly(1, 2, 3, 4);
     assertThat(app.findings()).isEmpty();
   }

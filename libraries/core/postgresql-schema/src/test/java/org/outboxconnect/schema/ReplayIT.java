@@ -172,11 +172,10 @@ class ReplayIT {
       writer.setAutoCommit(false);
       Event.numbered(writer, "outbox_append", 1);
       CompletableFuture<Boolean> migration =
-          Background.run(
-              () -> {
-                Sql.run(migrator, scripts.get(9).text());
-                return true;
-              });
+          Background.run(() -> {
+            Sql.run(migrator, scripts.get(9).text());
+            return true;
+          });
       Background.await(
           database,
           "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname = current_database()");

@@ -65,12 +65,11 @@ class ReusedIdIT extends DatabasePerTest {
         way.send(first, event(1));
         Sql.run(second, "BEGIN ISOLATION LEVEL " + level);
         CompletableFuture<?> waiting =
-            Background.run(
-                () -> {
-                  way.send(second, event(2), event(3).withId(null));
-                  Sql.run(second, "COMMIT");
-                  return null;
-                });
+            Background.run(() -> {
+              way.send(second, event(2), event(3).withId(null));
+              Sql.run(second, "COMMIT");
+              return null;
+            });
         Background.awaitLockWait(database, "SELECT outbox_write");
         Sql.run(first, "COMMIT");
         waiting.get(1, TimeUnit.MINUTES);
@@ -119,7 +118,8 @@ class ReusedIdIT extends DatabasePerTest {
         CREATE FUNCTION follow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
           PERFORM public.outbox_write('{NULL,NULL}'::uuid[], '{o,o}', '{x,x}', '{E,E}', '{0,0}', '{NULL,NULL}');
           RETURN NEW;
-        END $$""",
+        END $$\
+        """,
         "CREATE TRIGGER follow BEFORE INSERT ON outbox FOR EACH ROW WHEN (NEW.payload = '2') EXECUTE FUNCTION follow()");
 
     Event.write(database.admin(), event(1), event(2), event(3).withId(null));

@@ -101,7 +101,8 @@ class RulesIT {
           RETURN outbox_check_event('outbox'::regclass, type, 'a', 'a', '1', headers, NULL);
         EXCEPTION WHEN check_violation THEN
           RETURN false;
-        END $$""");
+        END $$\
+        """);
     String merged =
         column.equals("headers")
             ? "pg_temp.accepts('a', headers)"

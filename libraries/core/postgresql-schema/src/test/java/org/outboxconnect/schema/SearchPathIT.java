@@ -128,12 +128,11 @@ class SearchPathIT {
             attacker,
             "SELECT public.outbox_%s('Order', '42', 'OrderPlaced', '1'::jsonb)".formatted(suffix));
       }
-      assertThatThrownBy(
-              () ->
-                  Sql.run(
-                      attacker,
-                      "SELECT public.outbox_write('{}'::uuid[], '{a}'::text[], '{}'::text[],"
-                          + " '{}'::text[], '{}'::text[], '{}'::text[])"))
+      assertThatThrownBy(() ->
+              Sql.run(
+                  attacker,
+                  "SELECT public.outbox_write('{}'::uuid[], '{a}'::text[], '{}'::text[],"
+                      + " '{}'::text[], '{}'::text[], '{}'::text[])"))
           .hasMessageContaining("expected six arrays of the same length");
 
       assertThat(Sql.texts(attacker, "SELECT id FROM pg_temp.outbox")).isEmpty();

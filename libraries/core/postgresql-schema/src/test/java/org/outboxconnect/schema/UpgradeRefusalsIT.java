@@ -148,7 +148,8 @@ class UpgradeRefusalsIT {
           'id', '%s', 'table_name', 'public.outbox', 'lsn', max(lsn), 'hash', 1, 'topic', 't', 'state', 'parked',
           'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['2'])))
         FROM pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')
-        WHERE get_byte(data, 0) = ascii('I')"""
+        WHERE get_byte(data, 0) = ascii('I')\
+        """
             .formatted(Backlog.SESSION, parked));
     assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked");
 

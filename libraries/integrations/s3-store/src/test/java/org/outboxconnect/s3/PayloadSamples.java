@@ -45,12 +45,11 @@ abstract class PayloadSamples {
             .topics("order.events")
             .dataSource(dataSource)
             .payloadStore(S3PayloadStore.of(s3, "shop-payloads", "outbox/orders"))
-            .handler(
-                (connection, message) -> {
-                  if ("InvoiceIssued".equals(message.eventType())) {
-                    archive(connection, message.key(), message.bytes());
-                  }
-                })
+            .handler((connection, message) -> {
+              if ("InvoiceIssued".equals(message.eventType())) {
+                archive(connection, message.key(), message.bytes());
+              }
+            })
             .build();
     consumer.run();
     // sample: end

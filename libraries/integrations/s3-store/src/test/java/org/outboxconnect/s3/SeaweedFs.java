@@ -30,7 +30,8 @@ final class SeaweedFs implements AutoCloseable {
   private static final String IDENTITIES =
       """
       {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-        "credentials": [{"accessKey": "test", "secretKey": "test-secret"}]}]}""";
+        "credentials": [{"accessKey": "test", "secretKey": "test-secret"}]}]}\
+      """;
 
   private final ChildProcess process;
   private final TcpProxy network;
@@ -85,22 +86,20 @@ final class SeaweedFs implements AutoCloseable {
         .defaultsMode(DefaultsMode.STANDARD)
         .credentialsProvider(
             StaticCredentialsProvider.create(AwsBasicCredentials.create("test", "test-secret")))
-        .overrideConfiguration(
-            settings ->
-                settings
-                    .defaultProfileFile(ProfileFile.aggregator().build())
-                    .retryStrategy(AwsRetryStrategy.doNotRetry()))
+        .overrideConfiguration(settings ->
+            settings
+                .defaultProfileFile(ProfileFile.aggregator().build())
+                .retryStrategy(AwsRetryStrategy.doNotRetry()))
         .build();
   }
 
   /** Waits until the server has created the bucket and can store an object in it. */
   void createBucket(String bucket) {
     await(() -> client.createBucket(request -> request.bucket(bucket)));
-    await(
-        () ->
-            client.putObject(
-                request -> request.bucket(bucket).key("ready"),
-                RequestBody.fromBytes(new byte[1 << 16])));
+    await(() ->
+        client.putObject(
+            request -> request.bucket(bucket).key("ready"),
+            RequestBody.fromBytes(new byte[1 << 16])));
   }
 
   private void await(Runnable request) {

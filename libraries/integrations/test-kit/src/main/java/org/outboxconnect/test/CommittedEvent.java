@@ -132,11 +132,10 @@ public record CommittedEvent(
    */
   public String payload() {
     return text()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The value of event [%s] is not text. [Hint: call payloadBytes() or isTombstone()]"
-                        .formatted(id)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "The value of event [%s] is not text. [Hint: call payloadBytes() or isTombstone()]"
+                    .formatted(id)));
   }
 
   private Optional<String> text() {

@@ -151,14 +151,13 @@ public final class DynamoDbOutbox {
             .toList());
     return !failed.isEmpty()
         && failed.stream()
-            .allMatch(
-                index -> {
-                  String code = reasons.get(index).code();
-                  Put put = sent.transactItems().get(index).put();
-                  boolean isOurs = put != null && put.tableName().equals(table);
-                  return Attributes.isTemporary(reasons.get(index))
-                      || (isOurs && code.equals(Attributes.CONDITION_FAILED));
-                });
+            .allMatch(index -> {
+              String code = reasons.get(index).code();
+              Put put = sent.transactItems().get(index).put();
+              boolean isOurs = put != null && put.tableName().equals(table);
+              return Attributes.isTemporary(reasons.get(index))
+                  || (isOurs && code.equals(Attributes.CONDITION_FAILED));
+            });
   }
 
   /**
@@ -180,12 +179,11 @@ public final class DynamoDbOutbox {
             Collectors.groupingBy(
                 item -> requireNonNull(item.get(Attributes.AGGREGATE)).s(),
                 Collectors.summarizingLong(item -> Attributes.whole(item, StoredForm.SEQUENCE))))
-        .forEach(
-            (aggregate, sequences) -> {
-              if (sequences.getMin() != Attributes.COUNTER) {
-                behind.put(aggregate, sequences.getMax());
-              }
-            });
+        .forEach((aggregate, sequences) -> {
+          if (sequences.getMin() != Attributes.COUNTER) {
+            behind.put(aggregate, sequences.getMax());
+          }
+        });
   }
 
   /**
@@ -197,16 +195,15 @@ public final class DynamoDbOutbox {
   private long highestStored(String aggregate, long known) {
     try {
       return client
-          .query(
-              query ->
-                  query
-                      .tableName(table)
-                      .consistentRead(true)
-                      .scanIndexForward(false)
-                      .limit(1)
-                      .keyConditionExpression("#aggregate = :aggregate")
-                      .expressionAttributeNames(Map.of("#aggregate", Attributes.AGGREGATE))
-                      .expressionAttributeValues(Map.of(":aggregate", fromS(aggregate))))
+          .query(query ->
+              query
+                  .tableName(table)
+                  .consistentRead(true)
+                  .scanIndexForward(false)
+                  .limit(1)
+                  .keyConditionExpression("#aggregate = :aggregate")
+                  .expressionAttributeNames(Map.of("#aggregate", Attributes.AGGREGATE))
+                  .expressionAttributeValues(Map.of(":aggregate", fromS(aggregate))))
           .items()
           .stream()
           .mapToLong(item -> Attributes.whole(item, StoredForm.SEQUENCE))
@@ -223,30 +220,27 @@ public final class DynamoDbOutbox {
     TransactionLimits.requireCount(actions.size() + rows.size());
     AttributeValue now = number(Instant.now().toEpochMilli());
     StoredForm.byAggregate(rows)
-        .forEach(
-            (aggregate, events) -> {
-              long sequence = reserve(actions, aggregate, events.size());
-              for (OutboxWriter.Row row : events) {
-                Map<String, AttributeValue> item =
-                    new HashMap<>(Attributes.key(aggregate, ++sequence));
-                StoredForm.fieldsOf(row, sequence)
-                    .forEach(
-                        (name, value) ->
-                            item.put(
-                                name,
-                                value instanceof Number whole
-                                    ? number(whole.longValue())
-                                    : fromS(value.toString())));
-                item.keySet()
-                    .removeAll(
-                        List.of(
-                            StoredForm.AGGREGATE_TYPE,
-                            // Omit the aggregate's type and ID, which the key already holds.
-                            StoredForm.AGGREGATE_ID));
-                item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
-                actions.add(Attributes.insert(table, item));
-              }
-            });
+        .forEach((aggregate, events) -> {
+          long sequence = reserve(actions, aggregate, events.size());
+          for (OutboxWriter.Row row : events) {
+            Map<String, AttributeValue> item = new HashMap<>(Attributes.key(aggregate, ++sequence));
+            StoredForm.fieldsOf(row, sequence)
+                .forEach((name, value) ->
+                    item.put(
+                        name,
+                        value instanceof Number whole
+                            ? number(whole.longValue())
+                            : fromS(value.toString())));
+            item.keySet()
+                .removeAll(
+                    List.of(
+                        StoredForm.AGGREGATE_TYPE,
+                        // Omit the aggregate's type and ID, which the key already holds.
+                        StoredForm.AGGREGATE_ID));
+            item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
+            actions.add(Attributes.insert(table, item));
+          }
+        });
     TransactionLimits.require(actions);
     return request.toBuilder().transactItems(actions).build();
   }

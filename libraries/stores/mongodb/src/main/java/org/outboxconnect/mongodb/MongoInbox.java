@@ -88,10 +88,9 @@ public final class MongoInbox {
     // Use upserts, because an insert would abort the transaction on a duplicate.
     List<UpdateOneModel<Document>> upserts =
         ids.stream()
-            .map(
-                id ->
-                    new UpdateOneModel<Document>(
-                        eq(prefix + id), expiry, new UpdateOptions().upsert(true)))
+            .map(id ->
+                new UpdateOneModel<Document>(
+                    eq(prefix + id), expiry, new UpdateOptions().upsert(true)))
             .toList();
     List<InboxOutcome> outcomes =
         new ArrayList<>(Collections.nCopies(ids.size(), InboxOutcome.DUPLICATE));

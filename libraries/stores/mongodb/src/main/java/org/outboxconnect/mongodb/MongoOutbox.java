@@ -128,24 +128,18 @@ public final class MongoOutbox {
     List<Document> documents = new ArrayList<>();
     Date now = Date.from(Instant.now());
     StoredForm.byAggregate(rules.rows(batch, MAX_STORED_BYTES))
-        .forEach(
-            (aggregate, rows) -> {
-              Document counter =
-                  counters.findOneAndUpdate(
-                      session,
-                      eq(aggregate),
-                      Updates.inc(StoredForm.LAST, (long) rows.size()),
-                      NEXT);
-              long sequence =
-                  requireNonNull(counter).get(StoredForm.LAST, Number.class).longValue()
-                      - rows.size();
-              for (OutboxWriter.Row row : rows) {
-                Document document =
-                    new Document("_id", row.id()).append(StoredForm.CREATED_AT, now);
-                document.putAll(StoredForm.fieldsOf(row, ++sequence));
-                documents.add(document);
-              }
-            });
+        .forEach((aggregate, rows) -> {
+          Document counter =
+              counters.findOneAndUpdate(
+                  session, eq(aggregate), Updates.inc(StoredForm.LAST, (long) rows.size()), NEXT);
+          long sequence =
+              requireNonNull(counter).get(StoredForm.LAST, Number.class).longValue() - rows.size();
+          for (OutboxWriter.Row row : rows) {
+            Document document = new Document("_id", row.id()).append(StoredForm.CREATED_AT, now);
+            document.putAll(StoredForm.fieldsOf(row, ++sequence));
+            documents.add(document);
+          }
+        });
     if (!documents.isEmpty()) {
       events.insertMany(session, documents);
     }

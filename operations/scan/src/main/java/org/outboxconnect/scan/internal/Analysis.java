@@ -230,17 +230,15 @@ public final class Analysis {
         .forEach(call -> outboxWrites.add(routine.path + ":" + call.line()));
 
     List<Call> changes = callsWith(Effect.MAY_CHANGE, calls);
-    calls.forEach(
-        (call, ofCall) -> {
-          effects.kinds.addAll(ofCall.kinds);
-          if (call.scope() == routine.scope || !call.scope().isDetached()) {
-            effects.notices.addAll(ofCall.notices);
-          }
-          for (Publish publish : ofCall.publishes) {
-            pass(new Place(routine, call), publish, writes, changes)
-                .ifPresent(effects.publishes::add);
-          }
-        });
+    calls.forEach((call, ofCall) -> {
+      effects.kinds.addAll(ofCall.kinds);
+      if (call.scope() == routine.scope || !call.scope().isDetached()) {
+        effects.notices.addAll(ofCall.notices);
+      }
+      for (Publish publish : ofCall.publishes) {
+        pass(new Place(routine, call), publish, writes, changes).ifPresent(effects.publishes::add);
+      }
+    });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
       // This routine is a listener that runs outside the transaction that raised its event. If the
       // listener both sends a message and writes to the database, that dual write has already been
@@ -249,10 +247,9 @@ public final class Analysis {
       // So also count the send as a send of the routines that raise the event.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
-          .ifPresent(
-              call ->
-                  effects.publishes.add(
-                      Publish.send(Argument.UNKNOWN).through(new Place(routine, call))));
+          .ifPresent(call ->
+              effects.publishes.add(
+                  Publish.send(Argument.UNKNOWN).through(new Place(routine, call))));
     }
     return effects;
   }

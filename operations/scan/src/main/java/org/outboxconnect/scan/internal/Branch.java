@@ -84,10 +84,9 @@ final class Branch {
         later.outwards().anyMatch(each -> each.kind == Kind.FINALLY && !isIn(each));
     return outwards()
         .takeWhile(each -> !later.isIn(each))
-        .anyMatch(
-            each ->
-                (each.kind == Kind.ARM && later.isIn(each.parent))
-                    || (!runsAnyway && later.isIn(each.leaves)));
+        .anyMatch(each ->
+            (each.kind == Kind.ARM && later.isIn(each.parent))
+                || (!runsAnyway && later.isIn(each.leaves)));
   }
 
   private boolean isIn(@Nullable Branch block) {

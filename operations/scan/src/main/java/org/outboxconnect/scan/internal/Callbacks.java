@@ -41,10 +41,8 @@ final class Callbacks {
       Call receiver = routine.calls.get(callback.receiver());
       List<Call> body = routine.calls.subList(callback.from(), callback.to());
       scopeOfArgument(routine, receiver, callback.argument(), 0)
-          .ifPresent(
-              scope ->
-                  body.replaceAll(
-                      call -> call.scope() == receiver.scope() ? call.in(scope) : call));
+          .ifPresent(scope ->
+              body.replaceAll(call -> call.scope() == receiver.scope() ? call.in(scope) : call));
     }
   }
 

@@ -106,17 +106,15 @@ final class Findings {
             Comparator.comparing((Site site) -> site.place().routine().path)
                 .thenComparingInt(site -> site.place().call().line())
                 .thenComparing(site -> !site.isProven()))
-        .forEach(
-            site -> {
-              DualWrite result = explain(site);
-              if (lines.add(result.location())) {
-                results.put(
-                    result,
-                    Stream.concat(
-                            Stream.of(site.place()), Stream.ofNullable(site.publish().origin()))
-                        .toList());
-              }
-            });
+        .forEach(site -> {
+          DualWrite result = explain(site);
+          if (lines.add(result.location())) {
+            results.put(
+                result,
+                Stream.concat(Stream.of(site.place()), Stream.ofNullable(site.publish().origin()))
+                    .toList());
+          }
+        });
     return results;
   }
 

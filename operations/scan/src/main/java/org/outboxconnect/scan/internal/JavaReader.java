@@ -133,29 +133,23 @@ final class JavaReader {
       for (VariableDeclarator variable : field.getVariables()) {
         injected(field)
             .or(() -> variable.getInitializer().filter(any -> field.isFinal()))
-            .map(
-                value ->
-                    JavaCalls.text(
-                        value,
-                        name -> type.getFieldByName(name).isPresent() ? owner + "." + name : name))
+            .map(value ->
+                JavaCalls.text(
+                    value,
+                    name -> type.getFieldByName(name).isPresent() ? owner + "." + name : name))
             .filter(text -> !text.isEmpty())
-            .ifPresent(
-                text ->
-                    List.of(owner + "." + variable.getName(), variable.getNameAsString())
-                        .forEach(name -> settings.addConstant(name, path, text)));
+            .ifPresent(text ->
+                List.of(owner + "." + variable.getName(), variable.getNameAsString())
+                    .forEach(name -> settings.addConstant(name, path, text)));
       }
     }
     type.getConstructors().stream()
         .flatMap(each -> each.getParameters().stream())
-        .forEach(
-            each ->
-                injected(each)
-                    .ifPresent(
-                        value ->
-                            settings.addConstant(
-                                owner + "." + each.getName(),
-                                path,
-                                JavaCalls.text(value, name -> name))));
+        .forEach(each ->
+            injected(each)
+                .ifPresent(value ->
+                    settings.addConstant(
+                        owner + "." + each.getName(), path, JavaCalls.text(value, name -> name))));
   }
 
   private static Optional<Expression> injected(NodeWithAnnotations<?> node) {

@@ -95,12 +95,11 @@ final class PatternReader {
             .lines()
             .map(line -> line.length() > MAX_LINE ? "" : line)
             .toList();
-    lines.forEach(
-        line ->
-            DECLARATION
-                .matcher(line)
-                .results()
-                .forEach(each -> types.putIfAbsent(each.group(1), each.group(2))));
+    lines.forEach(line ->
+        DECLARATION
+            .matcher(line)
+            .results()
+            .forEach(each -> types.putIfAbsent(each.group(1), each.group(2))));
     blocks.push(new Block(-1, "", null, Scope.PLAIN));
     String previous = "";
     for (int i = 0; i < lines.size(); i++) {

@@ -97,11 +97,10 @@ final class Program {
     return named(call.name()).stream()
         .filter(each -> each.language == caller.language)
         .filter(each -> each != caller || call.receiver().isEmpty())
-        .filter(
-            each ->
-                caller.language == Language.JAVA
-                    ? fitsInJava(caller, call, each)
-                    : fitsByName(caller, call, each));
+        .filter(each ->
+            caller.language == Language.JAVA
+                ? fitsInJava(caller, call, each)
+                : fitsByName(caller, call, each));
   }
 
   private boolean fitsInJava(Routine caller, Call call, Routine target) {

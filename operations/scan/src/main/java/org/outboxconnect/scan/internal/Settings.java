@@ -69,12 +69,11 @@ final class Settings {
         file.load(new StringReader(text.split("(?m)^[#!]---", 2)[0]));
         file.stringPropertyNames().stream()
             .sorted()
-            .forEach(
-                key ->
-                    found.merge(
-                        key.replaceFirst("\\[\\d+]$", ""),
-                        file.getProperty(key),
-                        (one, other) -> one + "," + other));
+            .forEach(key ->
+                found.merge(
+                    key.replaceFirst("\\[\\d+]$", ""),
+                    file.getProperty(key),
+                    (one, other) -> one + "," + other));
       } else {
         // Remove the @ that starts a Maven placeholder such as @name@, because YAML reserves that
         // character. In a real build, Maven replaces such placeholders before Spring reads the
@@ -93,13 +92,12 @@ final class Settings {
   private static void flatten(
       String key, @Nullable Object value, Map<String, String> into, int depth) {
     if (value instanceof Map<?, ?> map) {
-      map.forEach(
-          (name, each) ->
-              flatten(
-                  key.isEmpty() ? String.valueOf(name) : key + "." + name,
-                  depth < MAX_DEPTH ? each : null,
-                  into,
-                  depth + 1));
+      map.forEach((name, each) ->
+          flatten(
+              key.isEmpty() ? String.valueOf(name) : key + "." + name,
+              depth < MAX_DEPTH ? each : null,
+              into,
+              depth + 1));
     } else if (value instanceof List<?> list) {
       into.put(
           key,

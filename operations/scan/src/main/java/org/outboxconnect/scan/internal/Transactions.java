@@ -58,11 +58,10 @@ final class Transactions {
       List<Optional<Routine>> outer =
           callersOf(routine)
               .filter(caller -> !isAnnotated || bypassesProxy(caller))
-              .map(
-                  caller ->
-                      caller.call().scope().isDetached()
-                          ? Optional.<Routine>empty()
-                          : around(caller, known))
+              .map(caller ->
+                  caller.call().scope().isDetached()
+                      ? Optional.<Routine>empty()
+                      : around(caller, known))
               .toList();
       known.put(
           routine,
@@ -85,9 +84,8 @@ final class Transactions {
 
   private Routine outermost(Routine routine, Set<Routine> seen) {
     return callersOf(routine)
-        .filter(
-            caller ->
-                bypassesProxy(caller) && around(caller).isEmpty() && seen.add(caller.routine()))
+        .filter(caller ->
+            bypassesProxy(caller) && around(caller).isEmpty() && seen.add(caller.routine()))
         .findFirst()
         .map(caller -> outermost(caller.routine(), seen))
         .orElse(routine);

@@ -16,25 +16,25 @@ class TransactionsTest extends MarkedSources {
 
   private static final String LISTENERS =
       """
-    interface LoanEvent {}
-    record Lent(long id) implements LoanEvent {}
-    record Returned(long id) implements LoanEvent {}
-    record Viewed(long id) {}
-    record Fined(long id) {}
+      interface LoanEvent {}
+      record Lent(long id) implements LoanEvent {}
+      record Returned(long id) implements LoanEvent {}
+      record Viewed(long id) {}
+      record Fined(long id) {}
 
-    class Forwarder {
-      KafkaTemplate<String, Object> kafka;
+      class Forwarder {
+        KafkaTemplate<String, Object> kafka;
 
-      @TransactionalEventListener
-      void afterwards(LoanEvent event) { kafka.send("loans", event); }
+        @TransactionalEventListener
+        void afterwards(LoanEvent event) { kafka.send("loans", event); }
 
-      @EventListener(Fined.class)
-      void atOnce() { kafka.send("fines", "new"); }
+        @EventListener(Fined.class)
+        void atOnce() { kafka.send("fines", "new"); }
 
-      @EventListener
-      void count(Viewed event) { views.increment(); }
-    }
-    """;
+        @EventListener
+        void count(Viewed event) { views.increment(); }
+      }
+      """;
 
   @Test
   void should_follow_an_event_to_the_listeners_of_its_type() throws IOException {
@@ -44,66 +44,66 @@ class TransactionsTest extends MarkedSources {
                 "loans/src/Forwarder.java", LISTENERS,
                 "loans/src/Loans.java",
                     """
-    @Transactional
-    class Loans {
-      LoanRepository repository;
-      ApplicationEventPublisher publisher;
-      Events events;
+                    @Transactional
+                    class Loans {
+                      LoanRepository repository;
+                      ApplicationEventPublisher publisher;
+                      Events events;
 
-      public void lend(Loan loan) {
-        repository.save(loan);
-        publisher.publishEvent(new Lent(1)); // publish-after-commit
-        publisher.publishEvent(new Viewed(1));
-        events.raise(Fined.of(1)); // publish-in-transaction
-        var viewed = new Viewed(1);
-        events.raise(viewed);
-        events.raise(events.returned()); // publish-after-commit
-        loan.events().forEach(publisher::publishEvent); // publish-after-commit
-      }
+                      public void lend(Loan loan) {
+                        repository.save(loan);
+                        publisher.publishEvent(new Lent(1)); // publish-after-commit
+                        publisher.publishEvent(new Viewed(1));
+                        events.raise(Fined.of(1)); // publish-in-transaction
+                        var viewed = new Viewed(1);
+                        events.raise(viewed);
+                        events.raise(events.returned()); // publish-after-commit
+                        loan.events().forEach(publisher::publishEvent); // publish-after-commit
+                      }
 
-      public void takeBack(Loan loan) {
-        loan.close(); // publish-after-commit
-      }
+                      public void takeBack(Loan loan) {
+                        loan.close(); // publish-after-commit
+                      }
 
-      public void remind() {
-        events.raise(new Lent(1));
-      }
-    }
+                      public void remind() {
+                        events.raise(new Lent(1));
+                      }
+                    }
 
-    class Events {
-      void raise(Object event) { publisher.publishEvent(event); }
+                    class Events {
+                      void raise(Object event) { publisher.publishEvent(event); }
 
-      Returned returned() { return new Returned(1); }
-    }
+                      Returned returned() { return new Returned(1); }
+                    }
 
-    @Entity
-    class Loan extends AbstractAggregateRoot<Loan> {
-      void close() {
-        closed = true;
-        registerEvent(new Returned(id));
-      }
-    }
-    """,
+                    @Entity
+                    class Loan extends AbstractAggregateRoot<Loan> {
+                      void close() {
+                        closed = true;
+                        registerEvent(new Returned(id));
+                      }
+                    }
+                    """,
                 "loans/src/Desk.kt",
                     """
-    fun fine(loan: Loan) {
-        repository.save(loan)
-        publisher.publishEvent(Viewed(1))
-        publisher.publishEvent(Fined(1)) // publish-beside-write
-    }
-    """,
+                    fun fine(loan: Loan) {
+                        repository.save(loan)
+                        publisher.publishEvent(Viewed(1))
+                        publisher.publishEvent(Fined(1)) // publish-beside-write
+                    }
+                    """,
                 "shop/src/Shop.java",
                     """
-    record Fined(long id) {}
+                    record Fined(long id) {}
 
-    class Shop {
-      void sell(ItemRepository repository, Object event) {
-        repository.deleteAll();
-        publisher.publishEvent(new Fined(1));
-        publisher.publishEvent(event);
-      }
-    }
-    """));
+                    class Shop {
+                      void sell(ItemRepository repository, Object event) {
+                        repository.deleteAll();
+                        publisher.publishEvent(new Fined(1));
+                        publisher.publishEvent(event);
+                      }
+                    }
+                    """));
 
     assertThat(found)
         .extracting(DualWrite::transaction, DualWrite::confidence)
@@ -125,31 +125,31 @@ class TransactionsTest extends MarkedSources {
             Map.of(
                 "Loans.java",
                 """
-    class Loans {
-      LoanRepository repository;
-      KafkaTemplate<String, Loan> kafka;
+                class Loans {
+                  LoanRepository repository;
+                  KafkaTemplate<String, Loan> kafka;
 
-      @Transactional
-      public void lend(Loan loan) {
-        always(loan);
-        sometimes(loan);
-      }
+                  @Transactional
+                  public void lend(Loan loan) {
+                    always(loan);
+                    sometimes(loan);
+                  }
 
-      public void hurry(Loan loan) {
-        sometimes(loan);
-      }
+                  public void hurry(Loan loan) {
+                    sometimes(loan);
+                  }
 
-      private void always(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // publish-in-transaction
-      }
+                  private void always(Loan loan) {
+                    repository.save(loan);
+                    kafka.send("loans", loan); // publish-in-transaction
+                  }
 
-      private void sometimes(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // publish-beside-write
-      }
-    }
-    """));
+                  private void sometimes(Loan loan) {
+                    repository.save(loan);
+                    kafka.send("loans", loan); // publish-beside-write
+                  }
+                }
+                """));
 
     assertThat(found).extracting(DualWrite::transaction).containsExactly("Loans.lend", null);
   }
@@ -179,58 +179,58 @@ class TransactionsTest extends MarkedSources {
             "<artifactId>outbox-spring-boot-starter</artifactId>",
             "loans/src/Loans.java",
             """
-    class Loans {
-      static final String FINES = "fines-";
-      @Value("${app.topic}") String cards;
-      LoanRepository repository;
-      KafkaTemplate<String, Loan> kafka;
-      KafkaProducer<String, Loan> own;
+            class Loans {
+              static final String FINES = "fines-";
+              @Value("${app.topic}") String cards;
+              LoanRepository repository;
+              KafkaTemplate<String, Loan> kafka;
+              KafkaProducer<String, Loan> own;
 
-      @Transactional
-      public void lend(Loan loan, String any) {
-        repository.save(loan);
-        kafka.send("loans", loan);
-        kafka.send(cards, loan);
-        kafka.send(new ProducerRecord<>(Loans.FINES + "eu", loan));
-        send(loan, "loans");
-        publisher.publishEvent(new Lent());
-        send(loan, "other"); // publish-in-transaction
-        kafka.send(FINES + "dlt", loan); // publish-in-transaction
-        kafka.send(any, loan); // publish-in-transaction
-        own.send(new ProducerRecord<>("loans", loan)); // publish-in-transaction
-        later(loan); // publish-in-transaction
-        publisher.publishEvent(new Returned()); // publish-after-commit
-      }
+              @Transactional
+              public void lend(Loan loan, String any) {
+                repository.save(loan);
+                kafka.send("loans", loan);
+                kafka.send(cards, loan);
+                kafka.send(new ProducerRecord<>(Loans.FINES + "eu", loan));
+                send(loan, "loans");
+                publisher.publishEvent(new Lent());
+                send(loan, "other"); // publish-in-transaction
+                kafka.send(FINES + "dlt", loan); // publish-in-transaction
+                kafka.send(any, loan); // publish-in-transaction
+                own.send(new ProducerRecord<>("loans", loan)); // publish-in-transaction
+                later(loan); // publish-in-transaction
+                publisher.publishEvent(new Returned()); // publish-after-commit
+              }
 
-      public void hurry(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // publish-beside-write
-      }
+              public void hurry(Loan loan) {
+                repository.save(loan);
+                kafka.send("loans", loan); // publish-beside-write
+              }
 
-      private void send(Loan loan, String topic) { kafka.send(topic, loan); }
+              private void send(Loan loan, String topic) { kafka.send(topic, loan); }
 
-      @Async
-      void later(Loan loan) { kafka.send("loans", loan); }
+              @Async
+              void later(Loan loan) { kafka.send("loans", loan); }
 
-      @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
-      void on(Lent event) { kafka.send("loans", event); }
+              @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
+              void on(Lent event) { kafka.send("loans", event); }
 
-      @TransactionalEventListener
-      void on(Returned event) { kafka.send("loans", event); }
-    }
-    """,
+              @TransactionalEventListener
+              void on(Returned event) { kafka.send("loans", event); }
+            }
+            """,
             "shop/src/resources/application.yml",
             "outbox: [malformed",
             "shop/src/Shop.java",
             """
-    class Shop {
-      @Transactional
-      public void sell(ItemRepository repository, KafkaTemplate<String, Item> kafka) {
-        repository.deleteAll();
-        kafka.send("loans", null); // publish-in-transaction
-      }
-    }
-    """));
+            class Shop {
+              @Transactional
+              public void sell(ItemRepository repository, KafkaTemplate<String, Item> kafka) {
+                repository.deleteAll();
+                kafka.send("loans", null); // publish-in-transaction
+              }
+            }
+            """));
   }
 
   @Test
@@ -242,35 +242,35 @@ class TransactionsTest extends MarkedSources {
                 "build.gradle", "implementation libs.outbox.spring.boot.starter",
                 "Loans.java",
                     """
-    import org.springframework.transaction.annotation.Transactional;
+                    import org.springframework.transaction.annotation.Transactional;
 
-    class Loans {
-      LoanRepository repository;
-      KafkaTemplate<String, Loan> kafka;
+                    class Loans {
+                      LoanRepository repository;
+                      KafkaTemplate<String, Loan> kafka;
 
-      public void lend(Loan loan) {
-        doLend(loan);
-      }
+                      public void lend(Loan loan) {
+                        doLend(loan);
+                      }
 
-      @Transactional
-      private void doLend(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // publish-beside-write
-      }
+                      @Transactional
+                      private void doLend(Loan loan) {
+                        repository.save(loan);
+                        kafka.send("loans", loan); // publish-beside-write
+                      }
 
-      @Transactional(propagation = Propagation.SUPPORTS)
-      public void renew(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // publish-beside-write
-      }
+                      @Transactional(propagation = Propagation.SUPPORTS)
+                      public void renew(Loan loan) {
+                        repository.save(loan);
+                        kafka.send("loans", loan); // publish-beside-write
+                      }
 
-      @Transactional
-      public void close(Loan loan) {
-        repository.save(loan);
-        kafka.send("loans", loan); // safe
-      }
-    }
-    """));
+                      @Transactional
+                      public void close(Loan loan) {
+                        repository.save(loan);
+                        kafka.send("loans", loan); // safe
+                      }
+                    }
+                    """));
 
     assertThat(assertMarkedLinesAreFound(sources).get(0).replacement())
         .contains("around Loans.lend");
@@ -288,13 +288,13 @@ class TransactionsTest extends MarkedSources {
             LISTENERS.replace("event); }", "event); } // outboxctl:ignore"),
             "Loans.java",
             """
-    class Loans {
-      void lend(LoanRepository repository, Loan loan) {
-        repository.save(loan);
-        publisher.publishEvent(new Lent(1));
-        publisher.publishEvent(new Fined(1)); // publish-beside-write
-      }
-    }
-    """));
+            class Loans {
+              void lend(LoanRepository repository, Loan loan) {
+                repository.save(loan);
+                publisher.publishEvent(new Lent(1));
+                publisher.publishEvent(new Fined(1)); // publish-beside-write
+              }
+            }
+            """));
   }
 }

@@ -83,11 +83,10 @@ final class Checksums {
     headers.keySet().removeAll(IGNORED);
     Map<String, Integer> shape = new TreeMap<>();
     crc.reset();
-    headers.forEach(
-        (name, values) -> {
-          shape.put(name, values.size());
-          values.forEach(this::update);
-        });
+    headers.forEach((name, values) -> {
+      shape.put(name, values.size());
+      values.forEach(this::update);
+    });
     return new Rows.Content(payloadSum, (int) crc.getValue(), shapeOf(shape));
   }
 
@@ -98,14 +97,13 @@ final class Checksums {
       return;
     }
     HeaderSet.of(row, selection)
-        .forEach(
-            (name, value) -> {
-              // Skip the CloudEvents headers, whose names start with ce_. If the relay has the
-              // setting cloudevents.source, it replaces or drops some of the row's ce_ headers.
-              if (!name.startsWith(CloudEvents.PREFIX)) {
-                action.accept(name, value.getBytes(UTF_8));
-              }
-            });
+        .forEach((name, value) -> {
+          // Skip the CloudEvents headers, whose names start with ce_. If the relay has the
+          // setting cloudevents.source, it replaces or drops some of the row's ce_ headers.
+          if (!name.startsWith(CloudEvents.PREFIX)) {
+            action.accept(name, value.getBytes(UTF_8));
+          }
+        });
   }
 
   private short shapeOf(Map<String, Integer> names) {

@@ -260,15 +260,14 @@ final class Comparison implements Consumer<Row> {
   /** Reports the rows whose record has not arrived. */
   void finish() {
     absentRows()
-        .forEach(
-            row -> {
-              Kind kind = judge(row);
-              if (kind == Kind.MISSING) {
-                report.add(kind, () -> missing(row));
-              } else {
-                report.count(kind);
-              }
-            });
+        .forEach(row -> {
+          Kind kind = judge(row);
+          if (kind == Kind.MISSING) {
+            report.add(kind, () -> missing(row));
+          } else {
+            report.count(kind);
+          }
+        });
     report.addPass(rows.size(), topics.records(), checksums.uncompared());
   }
 

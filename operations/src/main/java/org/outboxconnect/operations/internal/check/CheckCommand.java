@@ -112,21 +112,18 @@ public final class CheckCommand extends Subcommand {
     workerFiles.forEach(
         file -> worker.putAll(ConnectorFiles.properties(file, TextFile.read(file))));
     List<Row> rows = new ArrayList<>();
-    connectors.forEach(
-        (source, json) -> {
-          try {
-            (workerFiles.isEmpty()
-                    ? ConnectorCheck.check(json)
-                    : ConnectorCheck.check(json, worker))
-                .stream()
-                    .sorted(Comparator.comparing(Finding::severity))
-                    .forEach(finding -> rows.add(Row.of(source, finding)));
-          } catch (UnreadableConnectorException e) {
-            throw CommandException.usage(
-                "[%s]: %s".formatted(source, e.hinted().problem()),
-                "write one JSON object of up to 1,000 keys, without comments or trailing commas");
-          }
-        });
+    connectors.forEach((source, json) -> {
+      try {
+        (workerFiles.isEmpty() ? ConnectorCheck.check(json) : ConnectorCheck.check(json, worker))
+            .stream()
+                .sorted(Comparator.comparing(Finding::severity))
+                .forEach(finding -> rows.add(Row.of(source, finding)));
+      } catch (UnreadableConnectorException e) {
+        throw CommandException.usage(
+            "[%s]: %s".formatted(source, e.hinted().problem()),
+            "write one JSON object of up to 1,000 keys, without comments or trailing commas");
+      }
+    });
     if (!separately) {
       ConnectorCheck.checkTogether(connectors, Optional.empty())
           .forEach(finding -> rows.add(Row.of("", finding)));

@@ -106,10 +106,8 @@ final class StrimziFile {
           invalid instanceof MarkedYamlEngineException marked
               ? marked
                   .getProblemMark()
-                  .map(
-                      mark ->
-                          " at line %d, column %d"
-                              .formatted(mark.getLine() + 1, mark.getColumn() + 1))
+                  .map(mark ->
+                      " at line %d, column %d".formatted(mark.getLine() + 1, mark.getColumn() + 1))
                   .orElse("")
               : "";
       throw CommandException.usage(

@@ -55,12 +55,11 @@ final class Advice {
     }
     List<String> added = new ArrayList<>();
     options()
-        .forEach(
-            (option, value) -> {
-              if (!words.contains(option)) {
-                added.addAll(List.of(option, TerminalText.shellWord(value)));
-              }
-            });
+        .forEach((option, value) -> {
+          if (!words.contains(option)) {
+            added.addAll(List.of(option, TerminalText.shellWord(value)));
+          }
+        });
     words.addAll((int) words.stream().takeWhile(word -> !word.startsWith("--")).count(), added);
     return String.join(" ", words);
   }

@@ -111,9 +111,8 @@ public final class Output {
     if (!isJson()) {
       printAligned(
           document.get(name).properties().stream()
-              .map(
-                  field ->
-                      List.of("%-21s".formatted(field.getKey() + ":"), Cells.of(field.getValue())))
+              .map(field ->
+                  List.of("%-21s".formatted(field.getKey() + ":"), Cells.of(field.getValue())))
               .toList());
     }
   }

@@ -63,11 +63,10 @@ public final class Times {
     return DurationText.parse(text.strip())
         .filter(
             time -> !time.isNegative() && time.toNanosPart() == 0 && time.compareTo(LONGEST) <= 0)
-        .orElseThrow(
-            () ->
-                CommandException.usage(
-                    "%s [%s] is not a duration".formatted(option, text),
-                    "use whole numbers with the units d, h, m and s, such as 7d or 1h30m"));
+        .orElseThrow(() ->
+            CommandException.usage(
+                "%s [%s] is not a duration".formatted(option, text),
+                "use whole numbers with the units d, h, m and s, such as 7d or 1h30m"));
   }
 
   /**

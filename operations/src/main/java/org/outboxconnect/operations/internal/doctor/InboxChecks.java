@@ -56,14 +56,13 @@ final class InboxChecks {
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
         .map(InboxDefect::hinted)
-        .ifPresent(
-            defect ->
-                report.error(
-                    "inbox-definition",
-                    "inbox",
-                    defect.problem(),
-                    "Consumers refuse to apply events",
-                    defect.hint()));
+        .ifPresent(defect ->
+            report.error(
+                "inbox-definition",
+                "inbox",
+                defect.problem(),
+                "Consumers refuse to apply events",
+                defect.hint()));
   }
 
   private void retention(Context context, Report report) throws SQLException {

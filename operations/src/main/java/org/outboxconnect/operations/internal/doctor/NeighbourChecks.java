@@ -67,11 +67,10 @@ record NeighbourChecks(Context context, Report report, boolean hasConnect) {
     }
     List<Connector> unpinned =
         all.stream()
-            .filter(
-                each ->
-                    each.model().isDebezium()
-                        && !each.model().isOurs()
-                        && !each.config().containsKey("connector.plugin.version"))
+            .filter(each ->
+                each.model().isDebezium()
+                    && !each.model().isOurs()
+                    && !each.config().containsKey("connector.plugin.version"))
             .toList();
     if (hasConnect && !unpinned.isEmpty()) {
       versions(context.connect().call("GET", "/connector-plugins", null), unpinned);
@@ -151,10 +150,9 @@ record NeighbourChecks(Context context, Report report, boolean hasConnect) {
     List<String> captured =
         context.database().texts(PUBLISHED_TABLES, neighbour.model().publication()).stream()
             .filter(ours::contains)
-            .filter(
-                table ->
-                    passes(neighbour, "table", table)
-                        && passes(neighbour, "schema", table.substring(0, table.indexOf('.'))))
+            .filter(table ->
+                passes(neighbour, "table", table)
+                    && passes(neighbour, "schema", table.substring(0, table.indexOf('.'))))
             .toList();
     if (!captured.isEmpty()) {
       report.warn(
@@ -201,12 +199,11 @@ record NeighbourChecks(Context context, Report report, boolean hasConnect) {
   private static List<String> debeziumVersions(JsonNode plugins) {
     return plugins
         .valueStream()
-        .filter(
-            plugin ->
-                plugin
-                    .path("class")
-                    .asText()
-                    .equals("io.debezium.connector.postgresql.PostgresConnector"))
+        .filter(plugin ->
+            plugin
+                .path("class")
+                .asText()
+                .equals("io.debezium.connector.postgresql.PostgresConnector"))
         .map(plugin -> plugin.path("version").asText())
         .distinct()
         .toList();

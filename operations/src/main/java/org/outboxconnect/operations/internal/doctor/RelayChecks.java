@@ -75,9 +75,8 @@ record RelayChecks(Context context, Report report) {
     // outbox table.
     List<Connector> found =
         Readers.relaying(state, context.database().url(), candidates).stream()
-            .filter(
-                each ->
-                    each.model().isPolling() || state.publishedShards() > 0 || state.needsSlot())
+            .filter(each ->
+                each.model().isPolling() || state.publishedShards() > 0 || state.needsSlot())
             .toList();
     if (found.stream().anyMatch(one -> one.model().isPolling())
         && found.stream().anyMatch(one -> one.model().readsSlot())) {

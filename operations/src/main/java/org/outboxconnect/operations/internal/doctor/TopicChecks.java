@@ -120,11 +120,10 @@ final class TopicChecks {
               existing.stream()
                   .filter(name -> named.isEmpty() ? name.endsWith(".events") : named.contains(name))
                   .toList())
-          .forEach(
-              topic -> {
-                checkDerived(topic, DEFAULT_LIMIT, "the relay's " + LIMIT);
-                checkAvailability(topic);
-              });
+          .forEach(topic -> {
+            checkDerived(topic, DEFAULT_LIMIT, "the relay's " + LIMIT);
+            checkAvailability(topic);
+          });
     }
   }
 
@@ -161,12 +160,11 @@ final class TopicChecks {
     topics.removeIf(topic -> topic.startsWith("__debezium-heartbeat."));
     topics.stream()
         .filter(topic -> !existing.contains(topic))
-        .forEach(
-            topic ->
-                missing(
-                    topic,
-                    "create it, and resend its events with outboxctl replay; if it is retired, run "
-                        + context.connect().curl("PUT", connector.name(), "/topics/reset")));
+        .forEach(topic ->
+            missing(
+                topic,
+                "create it, and resend its events with outboxctl replay; if it is retired, run "
+                    + context.connect().curl("PUT", connector.name(), "/topics/reset")));
     List<String> types =
         new ArrayList<>(ConnectorModel.split(model.setting(model.ruleKey("aggregate.types"), "")));
     for (Outbox state : relay.outboxes()) {
@@ -316,14 +314,13 @@ final class TopicChecks {
               topic.description().partitions(),
               topic.number("min.insync.replicas"),
               alter(topic, "min.insync.replicas=2"))
-          .ifPresent(
-              lack ->
-                  report.warn(
-                      "topic-replicas",
-                      topic.subject(),
-                      lack.problem(),
-                      "One broker's failure can lose events, or stop their delivery",
-                      lack.hint()));
+          .ifPresent(lack ->
+              report.warn(
+                  "topic-replicas",
+                  topic.subject(),
+                  lack.problem(),
+                  "One broker's failure can lose events, or stop their delivery",
+                  lack.hint()));
     }
     if (topic.setting("unclean.leader.election.enable").equals("true")) {
       report.error(
@@ -334,12 +331,10 @@ final class TopicChecks {
           alter(topic, "unclean.leader.election.enable=false"));
     }
     if (topic.description().partitions().stream()
-        .anyMatch(
-            partition ->
-                partition.leader() == null
-                    || partition.isr().size()
-                        < Math.min(
-                            partition.replicas().size(), topic.number("min.insync.replicas")))) {
+        .anyMatch(partition ->
+            partition.leader() == null
+                || partition.isr().size()
+                    < Math.min(partition.replicas().size(), topic.number("min.insync.replicas")))) {
       report.error(
           "topic-unavailable",
           topic.subject(),

@@ -263,9 +263,8 @@ final class Adoption {
         new StringBuilder(
             "CALL outbox_adopt(%s::regclass, outbox => %s::regclass"
                 .formatted(Sql.literal(requireNonNull(table)), Sql.literal(outbox)));
-    given.forEach(
-        (name, value) ->
-            call.append(", %s => %s::%s".formatted(name, Sql.literal(value), typeOf(name))));
+    given.forEach((name, value) ->
+        call.append(", %s => %s::%s".formatted(name, Sql.literal(value), typeOf(name))));
     return call + ");";
   }
 

@@ -119,10 +119,8 @@ final class Deployment {
     for (Connector reader : readers.confirmed()) {
       if (!existing.contains(reader)
           || reader.config().values().stream()
-              .noneMatch(
-                  value ->
-                      value.matches(
-                          "org\\.outboxconnect\\..*|OutboxCdcSource|PollingOutboxSource"))) {
+              .noneMatch(value ->
+                  value.matches("org\\.outboxconnect\\..*|OutboxCdcSource|PollingOutboxSource"))) {
         throw CommandException.refused(
             "Connector [%s] is configured for the same slot or table, but is not this outbox's relay"
                 .formatted(reader),
@@ -378,10 +376,9 @@ final class Deployment {
     result
         .config()
         .keySet()
-        .removeIf(
-            key ->
-                key.matches(
-                    "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
+        .removeIf(key ->
+            key.matches(
+                "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
     worker.requirePlugin(CDC_SOURCE);
     result.config().put(CLASS, CDC_SOURCE);
     if (result.model().setting("value.converter", "").endsWith("StringConverter")

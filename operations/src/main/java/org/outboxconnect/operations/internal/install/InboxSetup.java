@@ -83,9 +83,9 @@ final class InboxSetup {
           List.of(
               usage(plan, migrations.schema(), role)
                   + """
-              GRANT SELECT, INSERT ON %1$s.inbox TO %2$s;
-              GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
-              """
+                  GRANT SELECT, INSERT ON %1$s.inbox TO %2$s;
+                  GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
+                  """
                       .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
       if (housekeepers.contains(role)) {
         plan.sql(

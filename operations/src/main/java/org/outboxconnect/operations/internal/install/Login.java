@@ -199,10 +199,9 @@ final class Login {
   private boolean isReplaceable(List<Connector> connectors) throws SQLException {
     return connectors.stream()
             .map(Connector::model)
-            .noneMatch(
-                each ->
-                    each.setting("database.user", "").equals(role)
-                        && each.database().equals(database.url().database()))
+            .noneMatch(each ->
+                each.setting("database.user", "").equals(role)
+                    && each.database().equals(database.url().database()))
         && comment(true).equals(database.text(COMMENT_OF, role))
         && !database.holds("SELECT true FROM pg_stat_activity WHERE usename = ?", role);
   }

@@ -106,10 +106,9 @@ record OneTableMove(Control control, String table, Connector connector) {
   static List<Connector> onSlotOf(Context context, Outbox outbox) {
     return context.connectors().stream()
         .filter(each -> each.model().isOneTable() && each.model().slot().equals(outbox.slot()))
-        .filter(
-            each ->
-                each.names(context.database().url())
-                    || context.connectorName().filter(each::hasName).isPresent())
+        .filter(each ->
+            each.names(context.database().url())
+                || context.connectorName().filter(each::hasName).isPresent())
         .toList();
   }
 

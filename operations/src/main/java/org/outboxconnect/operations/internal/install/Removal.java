@@ -33,7 +33,8 @@ record Removal(PostgresDatabase database, Migrations migrations) {
       """
       SELECT oid FROM outbox_registry JOIN pg_class ON oid = outbox_table WHERE outbox_is_outbox(outbox_table)
       UNION SELECT parked::oid FROM outbox_registry, outbox_parked_table(outbox_table) AS parked WHERE parked IS NOT NULL
-      UNION SELECT relation::oid FROM %s WHERE relation IS NOT NULL""";
+      UNION SELECT relation::oid FROM %s WHERE relation IS NOT NULL\
+      """;
 
   /**
    * Lists the given relations together with their partitions, because dropping a partitioned table
@@ -351,12 +352,11 @@ record Removal(PostgresDatabase database, Migrations migrations) {
     String later = OF_LATER_RELEASES.formatted(migrations.name(), names);
     return migrations.namesakes(database).ours().stream()
         .filter(object -> object.isRoutine() || object.isTableOrView())
-        .map(
-            object ->
-                (object.isRoutine()
-                        ? "(NULL::regclass, '%s'::regprocedure)"
-                        : "('%s'::regclass, NULL::regprocedure)")
-                    .formatted(object.signature()))
+        .map(object ->
+            (object.isRoutine()
+                    ? "(NULL::regclass, '%s'::regprocedure)"
+                    : "('%s'::regclass, NULL::regprocedure)")
+                .formatted(object.signature()))
         .collect(
             Collectors.joining(", ", "(VALUES ", later + ") AS inventory (relation, routine)"));
   }

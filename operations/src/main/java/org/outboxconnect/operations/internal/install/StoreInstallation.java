@@ -110,14 +110,13 @@ record StoreInstallation(Context context, ChangeOptions change) {
                       : "stop the writers and let the relay catch up");
       check.run();
       part.removal()
-          .ifPresent(
-              removal ->
-                  plan.step(
-                      removal.description(),
-                      () -> {
-                        check.run();
-                        removal.action().run();
-                      }));
+          .ifPresent(removal ->
+              plan.step(
+                  removal.description(),
+                  () -> {
+                    check.run();
+                    removal.action().run();
+                  }));
     }
     if (!plan.isEmpty()) {
       plan.warn(

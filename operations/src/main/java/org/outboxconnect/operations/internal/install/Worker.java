@@ -120,9 +120,8 @@ record Worker(Context context, Relay relay) {
   private static CommandException rejection(
       Rendered connector, Map<String, List<String>> errors, String hint) {
     List<String> texts = new ArrayList<>();
-    errors.forEach(
-        (key, all) ->
-            all.forEach(text -> texts.add(text.contains(key) ? text : key + ": " + text)));
+    errors.forEach((key, all) ->
+        all.forEach(text -> texts.add(text.contains(key) ? text : key + ": " + text)));
     return CommandException.refused(
         "The worker rejects connector [%s]: %s"
             .formatted(connector.name(), String.join(" ", texts)),

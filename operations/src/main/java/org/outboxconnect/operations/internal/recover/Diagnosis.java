@@ -100,9 +100,8 @@ final class Diagnosis {
           "publication \"%s\" is missing, or lacks rows or columns of the outbox, or the heartbeat table"
               .formatted(name));
     }
-    wrongOperations.forEach(
-        each ->
-            faults.add("publication \"%s\" does not publish exactly the inserts".formatted(each)));
+    wrongOperations.forEach(each ->
+        faults.add("publication \"%s\" does not publish exactly the inserts".formatted(each)));
   }
 
   /** Returns a sentence for each fault and each wrong offset. */

@@ -72,13 +72,12 @@ final class Procedure {
     diagnoses.stream()
         .flatMap(diagnosis -> diagnosis.wrongOperations.stream())
         .distinct()
-        .forEach(
-            publication ->
-                plan.sql(
-                    "Make publication %s publish inserts only".formatted(publication),
-                    List.of(
-                        "ALTER PUBLICATION %s SET (publish = 'insert')"
-                            .formatted(Sql.identifier(publication)))));
+        .forEach(publication ->
+            plan.sql(
+                "Make publication %s publish inserts only".formatted(publication),
+                List.of(
+                    "ALTER PUBLICATION %s SET (publish = 'insert')"
+                        .formatted(Sql.identifier(publication)))));
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       plan.sql(

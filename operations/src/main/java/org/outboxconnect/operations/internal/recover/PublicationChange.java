@@ -178,12 +178,10 @@ final class PublicationChange {
         }
       }
     }
-    configs.forEach(
-        (name, config) ->
-            plan.step(
-                "Set %s of connector %s to %s".formatted(KEY, name, config.get(KEY)),
-                () ->
-                    context.connect().call("PUT", ConnectorModel.path(name) + "/config", config)));
+    configs.forEach((name, config) ->
+        plan.step(
+            "Set %s of connector %s to %s".formatted(KEY, name, config.get(KEY)),
+            () -> context.connect().call("PUT", ConnectorModel.path(name) + "/config", config)));
     if (!moved.isEmpty()) {
       plan.warn(
           "Set %s to %s wherever else a connector of this slot is configured, such as in a KafkaConnector."

@@ -225,11 +225,10 @@ public final class RecoverCommand extends Subcommand {
 
   /** Waits while a connector replaces a broken slot, which it does by itself. */
   private static void awaitSlot(Control control, Diagnosis diagnosis) throws Exception {
-    control.await(
-        () ->
-            !diagnosis.outbox.hasProblem(control.context().database(), HEALED)
-                || diagnosis.readers.confirmed().stream()
-                    .allMatch(each -> control.status(each.name()).state().equals("FAILED")));
+    control.await(() ->
+        !diagnosis.outbox.hasProblem(control.context().database(), HEALED)
+            || diagnosis.readers.confirmed().stream()
+                .allMatch(each -> control.status(each.name()).state().equals("FAILED")));
   }
 
   /** Prints the state of each outbox after the recovery, and returns whether nothing is left. */

@@ -86,9 +86,8 @@ public final class RelayCommand extends Subcommand {
             "false",
             "showShortLogName",
             "true")
-        .forEach(
-            (key, value) ->
-                System.getProperties().putIfAbsent("org.slf4j.simpleLogger." + key, value));
+        .forEach((key, value) ->
+            System.getProperties().putIfAbsent("org.slf4j.simpleLogger." + key, value));
   }
 
   private String awaitTable(Context context) throws SQLException, InterruptedException {

@@ -290,14 +290,13 @@ public final class ConnectorOptions {
     // the database. Only an empty value makes the connector clear the recorded list. Removing the
     // setting does not. So if the configuration already has explicit.topics, the key stays and gets
     // the empty value.
-    settings.forEach(
-        (key, value) ->
-            config.compute(
-                key,
-                (same, old) ->
-                    value.isEmpty() && (old == null || !key.endsWith(ExplicitTopics.KEY))
-                        ? null
-                        : value));
+    settings.forEach((key, value) ->
+        config.compute(
+            key,
+            (same, old) ->
+                value.isEmpty() && (old == null || !key.endsWith(ExplicitTopics.KEY))
+                    ? null
+                    : value));
     explicitTopics.applyTo(config);
   }
 

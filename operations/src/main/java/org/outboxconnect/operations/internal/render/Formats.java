@@ -44,12 +44,8 @@ final class Formats {
     StringBuilder text = new StringBuilder("name=" + escape(connector.name(), "") + "\n");
     connector
         .config()
-        .forEach(
-            (key, value) ->
-                text.append(escape(key, " =:#!"))
-                    .append('=')
-                    .append(escape(value, ""))
-                    .append('\n'));
+        .forEach((key, value) ->
+            text.append(escape(key, " =:#!")).append('=').append(escape(value, "")).append('\n'));
     return text.toString();
   }
 
@@ -79,11 +75,10 @@ final class Formats {
     String tasks = requireNonNullElse(config.remove("tasks.max"), "1");
     StringBuilder text =
         new StringBuilder(STRIMZI.formatted(Json.text(name), Json.text(cluster), type, tasks));
-    config.forEach(
-        (key, value) ->
-            text.append(
-                "    %s: %s\n"
-                    .formatted(key.matches("[\\w.-]+") ? key : Json.text(key), Json.text(value))));
+    config.forEach((key, value) ->
+        text.append(
+            "    %s: %s\n"
+                .formatted(key.matches("[\\w.-]+") ? key : Json.text(key), Json.text(value))));
     return text.toString();
   }
 }

@@ -28,9 +28,8 @@ final class Sarif {
     ArrayNode results = run.putArray("results");
     scan.dualWrites().forEach(each -> add(results, each));
     scan.suppressed()
-        .forEach(
-            each ->
-                add(results, each).putArray("suppressions").addObject().put("kind", "inSource"));
+        .forEach(each ->
+            add(results, each).putArray("suppressions").addObject().put("kind", "inSource"));
     return Output.pretty(log) + "\n";
   }
 

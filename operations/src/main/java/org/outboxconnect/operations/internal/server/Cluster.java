@@ -195,11 +195,10 @@ public final class Cluster {
   /** {@code OneTableOutboxSource} never relays a full installation, even if it names its slot. */
   private List<Connector> candidates(String slot, ServerSample server) {
     boolean isInstalled = server.outboxOf(slot).map(OutboxSample::status).isPresent();
-    return candidates(
-        each ->
-            each.model().readsSlot()
-                && each.mayRead(slot)
-                && !(isInstalled && each.model().isOneTable()));
+    return candidates(each ->
+        each.model().readsSlot()
+            && each.mayRead(slot)
+            && !(isInstalled && each.model().isOneTable()));
   }
 
   private List<Connector> candidates(Predicate<Connector> hasNames) {

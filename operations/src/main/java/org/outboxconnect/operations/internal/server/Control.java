@@ -85,11 +85,10 @@ public record Control(Context context, Duration timeout) {
     // connector writes an empty task list to Connect's config topic, and the worker accepts the
     // deletion only after it has read that list.
     boolean deleted =
-        await(
-            () -> {
-              requireStopped(name);
-              return context.connect().send("DELETE", path, null).status() / 100 == 2;
-            });
+        await(() -> {
+          requireStopped(name);
+          return context.connect().send("DELETE", path, null).status() / 100 == 2;
+        });
     if (!deleted) {
       context.connect().call("DELETE", path, null);
     }
@@ -109,16 +108,15 @@ public record Control(Context context, Duration timeout) {
   public void resumeAndAwait(String name) throws Exception {
     Control briefly = new Control(context, Duration.ofSeconds(3));
     resume(name);
-    await(
-        () -> {
-          if (briefly.await(() -> status(name).state().matches("RUNNING|FAILED"))) {
-            return true;
-          } else if (status(name).state().equals("STOPPED")) {
-            stop(name);
-            resume(name);
-          }
-          return false;
-        });
+    await(() -> {
+      if (briefly.await(() -> status(name).state().matches("RUNNING|FAILED"))) {
+        return true;
+      } else if (status(name).state().equals("STOPPED")) {
+        stop(name);
+        resume(name);
+      }
+      return false;
+    });
     Connector status = status(name);
     if (!status.state().equals("RUNNING")) {
       throw notRunning(status);

@@ -89,9 +89,8 @@ public final class InboxOptions {
         .store()
         .inbox()
         .topics()
-        .forEach(
-            (consumer, topics) ->
-                sources.put(consumer, source(consumer, null, topics.toArray(String[]::new))));
+        .forEach((consumer, topics) ->
+            sources.put(consumer, source(consumer, null, topics.toArray(String[]::new))));
     for (String text : given) {
       Matcher parts = SOURCE.matcher(text.strip());
       if (!parts.matches()) {

@@ -52,7 +52,8 @@ public final class OwnersGrant {
           EXECUTE format('GRANT SELECT ON %s TO %s', object.name, reader);
           IF object.relname = 'outbox_held' THEN -- this adds nothing, but tells the grant from one of yours
             EXECUTE format('GRANT SELECT (event_id) ON %s TO %s', object.name, reader);
-          END IF;""";
+          END IF;\
+      """;
 
   private static final String REVOKE =
       "EXECUTE format('REVOKE SELECT ON %s FROM %s', object.name, reader);";

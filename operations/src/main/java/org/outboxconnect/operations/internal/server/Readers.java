@@ -52,9 +52,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
             .add(each);
       }
     }
-    others.removeIf(
-        other ->
-            confirmed.stream().anyMatch(each -> each.model().slot().equals(other.model().slot())));
+    others.removeIf(other ->
+        confirmed.stream().anyMatch(each -> each.model().slot().equals(other.model().slot())));
     return new Readers(confirmed, others);
   }
 

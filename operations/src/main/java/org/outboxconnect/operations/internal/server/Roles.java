@@ -65,7 +65,8 @@ public record Roles(String suffix) {
       IF NOT EXISTS (SELECT FROM pg_catalog.pg_auth_members WHERE roleid = 'outbox_writer%1$s'::regrole AND member::regrole::text = 'outbox_writer') THEN
         RAISE WARNING 'Another installation has just taken outbox_writer and the other roles without a suffix. Except for outbox_monitor, they give no access here.'
           USING HINT = 'Grant outbox_writer%1$s and the other roles with that suffix.';
-      END IF;""";
+      END IF;\
+      """;
 
   /**
    * An SQL condition on a row of {@code pg_roles}, which is true if the current user may grant the

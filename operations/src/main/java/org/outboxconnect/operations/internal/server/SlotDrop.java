@@ -92,10 +92,9 @@ public final class SlotDrop {
         this::run);
     users.stream()
         .filter(user -> user.directWriters != null)
-        .map(
-            user ->
-                "Without a slot, an event is lost if its writer deletes the row. These roles can do that in %s, so keep them from it until the slot is back: %s."
-                    .formatted(user.table, user.directWriters))
+        .map(user ->
+            "Without a slot, an event is lost if its writer deletes the row. These roles can do that in %s, so keep them from it until the slot is back: %s."
+                .formatted(user.table, user.directWriters))
         .distinct()
         .forEach(plan::warn);
   }

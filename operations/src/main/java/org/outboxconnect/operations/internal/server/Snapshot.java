@@ -167,15 +167,14 @@ public final class Snapshot {
             ? Stream.of("The rows that stayed were not counted: " + outbox.waiting().explanation())
             : Stream.empty();
     return Stream.concat(gaps, rows)
-        .map(
-            cause ->
-                new Finding(
-                    false,
-                    Condition.STATUS_UNKNOWN.rule(),
-                    outbox.name(),
-                    cause,
-                    "Events may be lost or waiting unnoticed",
-                    "Remove that cause (%s)".formatted(Condition.STATUS_UNKNOWN.runbook())));
+        .map(cause ->
+            new Finding(
+                false,
+                Condition.STATUS_UNKNOWN.rule(),
+                outbox.name(),
+                cause,
+                "Events may be lost or waiting unnoticed",
+                "Remove that cause (%s)".formatted(Condition.STATUS_UNKNOWN.runbook())));
   }
 
   /** Puts a diagnosis into the form in which the commands print findings. */
@@ -193,10 +192,9 @@ public final class Snapshot {
   public static List<String> describe(RelayStatus status, Set<Condition> conditions) {
     return OutboxRules.of(status, Thresholds.DEFAULTS).diagnoses().stream()
         .filter(found -> conditions.contains(found.kind()))
-        .map(
-            found ->
-                "%s: %s. [Hint: %s]"
-                    .formatted(status.table(), found.cause(), String.join(". ", found.actions())))
+        .map(found ->
+            "%s: %s. [Hint: %s]"
+                .formatted(status.table(), found.cause(), String.join(". ", found.actions())))
         .toList();
   }
 }

@@ -60,11 +60,10 @@ abstract class ParkedChange extends Subcommand {
     return outbox
         .parked()
         .pending()
-        .orElseThrow(
-            () ->
-                CommandException.refused(
-                    "This login may not list the waiting events",
-                    "run `outboxctl install`, and use the outbox's owner role"));
+        .orElseThrow(() ->
+            CommandException.refused(
+                "This login may not list the waiting events",
+                "run `outboxctl install`, and use the outbox's owner role"));
   }
 
   ExitCode apply(Plan plan, @Nullable String warning, String done) throws Exception {

@@ -162,15 +162,14 @@ public final class ParkedCommand {
       List<Pending> found = new ArrayList<>();
       for (ParkedEvents each : of(context, outboxes)) {
         each.pending()
-            .ifPresent(
-                events ->
-                    events.forEach(
-                        one.withPayload(),
-                        event -> {
-                          if (event.id().equals(one.id())) {
-                            found.add(event);
-                          }
-                        }));
+            .ifPresent(events ->
+                events.forEach(
+                    one.withPayload(),
+                    event -> {
+                      if (event.id().equals(one.id())) {
+                        found.add(event);
+                      }
+                    }));
       }
       Pending event = one.first(found, "parked");
 

@@ -116,10 +116,9 @@ final class SameCause {
     Predicate<Pending> hasFault =
         event ->
             faults.entrySet().stream()
-                .anyMatch(
-                    fault ->
-                        fault.getValue().contains(inputs(fault.getKey(), event))
-                            && !fits(fault.getKey(), event));
+                .anyMatch(fault ->
+                    fault.getValue().contains(inputs(fault.getKey(), event))
+                        && !fits(fault.getKey(), event));
     return event ->
         event.state() == State.QUEUED
             ? filter.hasDestination(event) && mayChange.test(event) && hasFault.test(event)

@@ -120,7 +120,8 @@ class AuditIT {
     shop.run(
         """
         UPDATE outbox SET payload = CASE WHEN position <= 2 THEN '"YWJj"' ELSE 'null' END::jsonb,
-          headers = headers || jsonb_build_object('__connect.outbox.payload', CASE WHEN position <= 2 THEN 'bytes' ELSE 'tombstone' END)""");
+          headers = headers || jsonb_build_object('__connect.outbox.payload', CASE WHEN position <= 2 THEN 'bytes' ELSE 'tombstone' END)\
+        """);
     send(
         record(1, "a", "abc"),
         record(2, "a", "\"YWJj\""),
@@ -250,7 +251,8 @@ class AuditIT {
     shop.run(
         """
         INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-        VALUES ('%s', '%s', '%s', 'OrderPlaced', '%s', '{"tenant": 7}', %s)"""
+        VALUES ('%s', '%s', '%s', 'OrderPlaced', '%s', '{"tenant": 7}', %s)\
+        """
             .formatted(id(number), shop.name(), key, PAYLOAD, publishedAt));
   }
 

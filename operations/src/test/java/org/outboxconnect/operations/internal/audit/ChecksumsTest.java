@@ -51,7 +51,8 @@ class ChecksumsTest {
   private static Row producerRecordWithHeader(String name) {
     String envelope =
         """
-        {"topic": "orders", "value": null, "timestamp": 1, "headers": [["%s", "YQ=="]]}"""
+        {"topic": "orders", "value": null, "timestamp": 1, "headers": [["%s", "YQ=="]]}\
+        """
             .formatted(name);
     return row(envelope, "{\"__connect.outbox.payload\": \"bytes\"}");
   }

@@ -101,9 +101,8 @@ class CheckCommandTest {
           case "a.properties" ->
               config
                   .propertyStream()
-                  .map(
-                      entry ->
-                          entry.getKey() + " = " + entry.getValue().asText().replace("\\", "\\\\"))
+                  .map(entry ->
+                      entry.getKey() + " = " + entry.getValue().asText().replace("\\", "\\\\"))
                   .collect(Collectors.joining("\n"));
           default ->
               Files.readString(STRIMZI.resolve("kafka-connect.yaml"))
@@ -135,18 +134,18 @@ class CheckCommandTest {
       delimiter = '|',
       textBlock =
           """
-      a.json | {"database.password": hunter2} | invalid JSON at line 1
-      a.json | ["hunter2"] | expected an object
-      a.json | '' | expected an object
-      a.yaml | password: "hunter2 | not valid YAML at line 1
-      a.yaml | password: "hunter2\\UFFE30EEE" | not valid YAML
-      a.yaml | password: *hunter2 | quote values that start with
-      a.yaml | password: @hunter2 | quote values that start with
-      a.yaml | password: ,hunter2 | quote values that start with
-      a.yaml | {kind: KafkaConnector, spec: {config: {database.password:hunter2}}} | a key without a value at line 1
-      a.yaml | kind: Secret | contains no connector
-      a.properties | password=\\uhunter2 | not a valid properties file
-      """)
+          a.json | {"database.password": hunter2} | invalid JSON at line 1
+          a.json | ["hunter2"] | expected an object
+          a.json | '' | expected an object
+          a.yaml | password: "hunter2 | not valid YAML at line 1
+          a.yaml | password: "hunter2\\UFFE30EEE" | not valid YAML
+          a.yaml | password: *hunter2 | quote values that start with
+          a.yaml | password: @hunter2 | quote values that start with
+          a.yaml | password: ,hunter2 | quote values that start with
+          a.yaml | {kind: KafkaConnector, spec: {config: {database.password:hunter2}}} | a key without a value at line 1
+          a.yaml | kind: Secret | contains no connector
+          a.properties | password=\\uhunter2 | not a valid properties file
+          """)
   void should_answer_bad_input_with_one_line(String name, String text, String expected)
       throws IOException {
     Path file = Files.writeString(folder.resolve(name), text);
@@ -222,12 +221,12 @@ class CheckCommandTest {
       delimiter = '|',
       textBlock =
           """
-      a.json | {"items": [%s{}]} | {}, | 1000000 | more than 100,000 keys and values
-      a.yaml | items: [%sa] | a, | 1000000 | more than 100,000 keys and values
-      a.json | {"config": {"table.include.list": "%sa.b"}} | a.b, | 20000 | more than 1,000 entries
-      a.yaml | {kind: KafkaConnector, spec: {config: {table.include.list: "%sa.b"}}} | a.b, | 20000 | more than 1,000 entries
-      a.properties | transforms=%sa | a, | 20000 | more than 1,000 entries
-      """)
+          a.json | {"items": [%s{}]} | {}, | 1000000 | more than 100,000 keys and values
+          a.yaml | items: [%sa] | a, | 1000000 | more than 100,000 keys and values
+          a.json | {"config": {"table.include.list": "%sa.b"}} | a.b, | 20000 | more than 1,000 entries
+          a.yaml | {kind: KafkaConnector, spec: {config: {table.include.list: "%sa.b"}}} | a.b, | 20000 | more than 1,000 entries
+          a.properties | transforms=%sa | a, | 20000 | more than 1,000 entries
+          """)
   void should_refuse_a_long_list(String name, String form, String item, int items, String expected)
       throws IOException {
     Path file = Files.writeString(folder.resolve(name), form.replace("%s", item.repeat(items)));

@@ -17,7 +17,8 @@ class AdoptIT {
   private static final String TABLE =
       """
       CREATE TABLE events (id bigserial PRIMARY KEY, aggregate_type text DEFAULT 'order', aggregate_id text DEFAULT '1',
-        event_type text DEFAULT 'Placed', payload jsonb DEFAULT '{}', created_at timestamptz DEFAULT now(), published_at timestamptz)""";
+        event_type text DEFAULT 'Placed', payload jsonb DEFAULT '{}', created_at timestamptz DEFAULT now(), published_at timestamptz)\
+      """;
   private static final String INSERT = "INSERT INTO events DEFAULT VALUES";
   private static final String PENDING = "--adopt-arg=waiting=state = 'pending'";
 

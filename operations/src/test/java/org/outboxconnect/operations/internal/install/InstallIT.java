@@ -57,11 +57,8 @@ class InstallIT {
         .contains("AGGREGATE_TYPE.events", "__debezium-heartbeat." + shop.name(), "WRITE");
     assertThat(first.text()).doesNotContain(config.path("database.password").asText());
     assertThat(shop.records("outboxctl-test.events", 0))
-        .anyMatch(
-            event ->
-                first
-                    .out()
-                    .contains(new String(event.headers().lastHeader("eventId").value(), UTF_8)));
+        .anyMatch(event ->
+            first.out().contains(new String(event.headers().lastHeader("eventId").value(), UTF_8)));
     assertThat(install(shop.ctl()).exits(0).out()).doesNotContain("test event");
     assertThat(install(shop.ctl(), "--topic-pattern=shop.${aggregate_type}").exits(0).text())
         .contains("--set 'transforms.outbox.route.topic.replacement=shop.${routedByValue}'");

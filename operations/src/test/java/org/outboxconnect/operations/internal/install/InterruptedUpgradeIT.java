@@ -39,13 +39,12 @@ class InterruptedUpgradeIT {
 
   @Test
   void should_keep_the_history_valid_and_finish_when_repeated() throws Exception {
-    interrupt(
-        () -> {
-          Ctl.Result result = shop.ctl().withoutConnect().run("install", "--yes", "--output=json");
-          assertThat(result.json().path("applied").asBoolean()).isTrue();
-          assertThat(result.err()).contains("up to V10");
-          return result.code();
-        });
+    interrupt(() -> {
+      Ctl.Result result = shop.ctl().withoutConnect().run("install", "--yes", "--output=json");
+      assertThat(result.json().path("applied").asBoolean()).isTrue();
+      assertThat(result.err()).contains("up to V10");
+      return result.code();
+    });
 
     flyway().target("10").load().validate();
     install().exits(0);

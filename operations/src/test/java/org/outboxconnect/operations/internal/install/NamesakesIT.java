@@ -236,7 +236,8 @@ class NamesakesIT {
             EXCEPTION WHEN duplicate_table OR duplicate_function THEN NULL;
             END;
           END LOOP;
-        END $$"""
+        END $$\
+        """
             .formatted(String.join(",", names), kind.create));
   }
 

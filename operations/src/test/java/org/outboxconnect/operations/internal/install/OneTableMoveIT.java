@@ -57,7 +57,8 @@ class OneTableMoveIT {
           """
           CREATE TABLE %s.outbox (id uuid PRIMARY KEY, aggregate_type text NOT NULL, aggregate_id text NOT NULL,
             event_type text NOT NULL, payload jsonb NOT NULL, headers jsonb NOT NULL DEFAULT '{}',
-            created_at timestamptz NOT NULL DEFAULT now(), published_at timestamptz)"""
+            created_at timestamptz NOT NULL DEFAULT now(), published_at timestamptz)\
+          """
               .formatted(schema),
           "CREATE PUBLICATION %s FOR TABLE %s.outbox WITH (publish = 'insert')"
               .formatted(slot, schema),

@@ -183,10 +183,9 @@ class SharedServerIT {
       List<FutureTask<Ctl.Result>> installs = new ArrayList<>();
       for (String team : teams) {
         FutureTask<Ctl.Result> install =
-            new FutureTask<>(
-                () ->
-                    admin(server, team)
-                        .run("install", "--yes", "--name", team, "--shared-roles=" + sharesRoles));
+            new FutureTask<>(() ->
+                admin(server, team)
+                    .run("install", "--yes", "--name", team, "--shared-roles=" + sharesRoles));
         installs.add(install);
         new Thread(install).start();
       }

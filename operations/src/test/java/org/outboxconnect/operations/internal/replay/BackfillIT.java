@@ -22,11 +22,10 @@ class BackfillIT {
   void should_write_the_current_state_once_when_rows_change_concurrently() throws Exception {
     String command = Manual.only("docs/operations/replay.md", "backfill");
     FutureTask<Void> backfill =
-        new FutureTask<>(
-            () -> {
-              shop.run(command);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          shop.run(command);
+          return null;
+        });
     shop.ctl().withoutConnect().withoutKafka().run("install", "--yes", "--relay=polling").exits(0);
     shop.run(
         "CREATE TABLE orders (id bigint PRIMARY KEY, version int)",

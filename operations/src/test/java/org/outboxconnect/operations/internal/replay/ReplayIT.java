@@ -169,12 +169,11 @@ class ReplayIT {
   private static List<String> contents(List<ConsumerRecord<String, String>> records) {
     return records.stream()
         .sorted((one, other) -> one.key().compareTo(other.key()))
-        .map(
-            record -> {
-              Map<String, String> headers = headers(record);
-              headers.keySet().removeIf(name -> name.matches("outboxReplay.*|__debezium.*"));
-              return record.key() + record.value() + headers;
-            })
+        .map(record -> {
+          Map<String, String> headers = headers(record);
+          headers.keySet().removeIf(name -> name.matches("outboxReplay.*|__debezium.*"));
+          return record.key() + record.value() + headers;
+        })
         .toList();
   }
 

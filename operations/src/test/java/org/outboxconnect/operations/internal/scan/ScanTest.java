@@ -64,14 +64,13 @@ class ScanTest {
             result
                 .get("dual_writes")
                 .valueStream()
-                .map(
-                    each ->
-                        "%s:%s %s %s"
-                            .formatted(
-                                each.get("file").asText(),
-                                each.get("line"),
-                                each.get("rule").asText(),
-                                each.get("confidence").asText())))
+                .map(each ->
+                    "%s:%s %s %s"
+                        .formatted(
+                            each.get("file").asText(),
+                            each.get("line"),
+                            each.get("rule").asText(),
+                            each.get("confidence").asText())))
         .hasSizeGreaterThan(10)
         .containsExactlyInAnyOrderElementsOf(expected);
     assertThat(result.get("suppressed")).hasSize(1);

@@ -108,14 +108,13 @@ class StandbySlotsIT {
     Ctl plain = ctl(primary, "plain", "plain");
     primary.set("synchronous_standby_names", "inherited");
     FutureTask<Void> writer =
-        new FutureTask<>(
-            () -> {
-              // The checkpointer puts the setting into effect, so the first commits can pass.
-              await(
-                  primary,
-                  "SELECT EXISTS (SELECT FROM pg_stat_replication), pg_logical_emit_message(true, 'other', '')");
-              return null;
-            });
+        new FutureTask<>(() -> {
+          // The checkpointer puts the setting into effect, so the first commits can pass.
+          await(
+              primary,
+              "SELECT EXISTS (SELECT FROM pg_stat_replication), pg_logical_emit_message(true, 'other', '')");
+          return null;
+        });
     new Thread(writer).start();
     await(primary, "SELECT true FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
 

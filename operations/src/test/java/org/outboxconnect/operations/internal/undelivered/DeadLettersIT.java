@@ -43,16 +43,15 @@ class DeadLettersIT {
             .dataSource(db.dataSource())
             .keyPolicy(KeyPolicy.WAIT)
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  String n = message.value().replaceAll("\\D", "");
-                  if (poison.contains(n)) {
-                    throw new IllegalStateException();
-                  }
-                  try (var effect = connection.createStatement()) {
-                    effect.execute("INSERT INTO effects (n) VALUES (%s)".formatted(n));
-                  }
-                })
+            .handler((connection, message) -> {
+              String n = message.value().replaceAll("\\D", "");
+              if (poison.contains(n)) {
+                throw new IllegalStateException();
+              }
+              try (var effect = connection.createStatement()) {
+                effect.execute("INSERT INTO effects (n) VALUES (%s)".formatted(n));
+              }
+            })
             .build();
     new Thread(consumer::run).start();
     return consumer;

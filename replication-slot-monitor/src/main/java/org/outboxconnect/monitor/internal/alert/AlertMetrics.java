@@ -34,9 +34,8 @@ final class AlertMetrics {
             .name("outbox_alerts_firing")
             .help("Alerts that were sent to the webhook and are not resolved.")
             .labelNames(LABEL)
-            .callback(
-                callback ->
-                    webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name())))
+            .callback(callback ->
+                webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name())))
             .build());
   }
 }

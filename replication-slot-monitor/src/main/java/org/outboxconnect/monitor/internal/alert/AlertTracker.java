@@ -36,22 +36,19 @@ final class AlertTracker {
             .collect(
                 Collectors.toMap(
                     AlertKey::of, finding -> finding, (worst, other) -> worst, LinkedHashMap::new));
-    found.forEach(
-        (key, finding) ->
-            alerts.computeIfAbsent(
-                key, unused -> new Alert(finding, pollResult.at(), repeatInterval)));
+    found.forEach((key, finding) ->
+        alerts.computeIfAbsent(key, unused -> new Alert(finding, pollResult.at(), repeatInterval)));
     List<AlertMessage> messages = new ArrayList<>();
-    alerts.forEach(
-        (key, alert) -> {
-          Finding seen = found.get(key);
-          if (seen != null) {
-            alert.see(seen, pollResult.at()).ifPresent(messages::add);
-          } else if (pollResult.covers(key)) {
-            alert.seeNothing(pollResult.at()).ifPresent(messages::add);
-          } else {
-            alert.passTime(pollResult.at()).ifPresent(messages::add);
-          }
-        });
+    alerts.forEach((key, alert) -> {
+      Finding seen = found.get(key);
+      if (seen != null) {
+        alert.see(seen, pollResult.at()).ifPresent(messages::add);
+      } else if (pollResult.covers(key)) {
+        alert.seeNothing(pollResult.at()).ifPresent(messages::add);
+      } else {
+        alert.passTime(pollResult.at()).ifPresent(messages::add);
+      }
+    });
     alerts.values().removeIf(Alert::isOver);
     return messages;
   }

@@ -94,9 +94,8 @@ public final class SlotCanary implements AutoCloseable {
     pending.drop(position -> position.compareTo(sample.position().head()) > 0);
     slot.filter(present -> !present.isLost())
         .map(present -> present.holds().confirmed())
-        .ifPresent(
-            confirmed ->
-                pending.end(position -> position.compareTo(confirmed) <= 0, sample.takenAt()));
+        .ifPresent(confirmed ->
+            pending.end(position -> position.compareTo(confirmed) <= 0, sample.takenAt()));
   }
 
   private boolean isDue(Instant now) {

@@ -61,10 +61,9 @@ record CheckReport(CheckState state, String text, List<String> performance) {
       return unknown("Slot [%s] does not exist".formatted(slot));
     }
     status.findings().stream()
-        .filter(
-            finding ->
-                finding.kind() != Condition.SERVER_UNREACHABLE
-                    && (slot == null || concerns(finding, slot, status)))
+        .filter(finding ->
+            finding.kind() != Condition.SERVER_UNREACHABLE
+                && (slot == null || concerns(finding, slot, status)))
         .map(finding -> new Line(CheckState.of(finding), label(finding) + ": " + finding.cause()))
         .filter(line -> line.state() != CheckState.OK)
         .forEach(lines::add);
@@ -86,10 +85,8 @@ record CheckReport(CheckState state, String text, List<String> performance) {
       case OUTBOX -> finding.outbox() != null && finding.outbox().sample().slots().contains(slot);
       case CONNECTOR ->
           status.connectors().stream()
-              .anyMatch(
-                  each ->
-                      each.connector().equals(finding.subject().name())
-                          && slot.equals(each.slot()));
+              .anyMatch(each ->
+                  each.connector().equals(finding.subject().name()) && slot.equals(each.slot()));
       case SERVER -> finding.severity() != Severity.INFO;
       case CONSUMER -> false;
     };
@@ -123,19 +120,16 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     String all =
         Stream.concat(
                 slots.stream()
-                    .map(
-                        slot ->
-                            "%s/%s %s"
-                                .formatted(
-                                    slot.server(),
-                                    slot.assessment().slot(),
-                                    slot.assessment().judgement().verdict().label())),
+                    .map(slot ->
+                        "%s/%s %s"
+                            .formatted(
+                                slot.server(),
+                                slot.assessment().slot(),
+                                slot.assessment().judgement().verdict().label())),
                 outboxes.stream()
-                    .map(
-                        outbox ->
-                            "%s/%s: %s"
-                                .formatted(
-                                    outbox.server(), outbox.name(), outbox.outbox().cause())))
+                    .map(outbox ->
+                        "%s/%s: %s"
+                            .formatted(outbox.server(), outbox.name(), outbox.outbox().cause())))
             .collect(Collectors.joining(", "));
     return all.isEmpty() ? "no slots, and no outbox in this database" : all;
   }

@@ -41,16 +41,15 @@ abstract class PollCommand implements Callable<Integer> {
     List<ServerConfig> servers =
         config.servers().stream()
             .filter(server -> selected.test(server.name()))
-            .map(
-                s ->
-                    new ServerConfig(
-                        s.name(),
-                        s.access(),
-                        s.slots(),
-                        s.outboxes(),
-                        s.limits(),
-                        s.walDirectoryInterval(),
-                        null))
+            .map(s ->
+                new ServerConfig(
+                    s.name(),
+                    s.access(),
+                    s.slots(),
+                    s.outboxes(),
+                    s.limits(),
+                    s.walDirectoryInterval(),
+                    null))
             .toList();
     List<ConnectClusterConfig> clusters =
         config.connectClusters().stream().map(cluster -> readOnly(cluster, selected)).toList();

@@ -57,27 +57,24 @@ final class WatchTable {
                 status.at().truncatedTo(ChronoUnit.SECONDS), Human.several(slots.size(), "slot")));
     int[] widths = widths(lines);
     text.append(row(HEADINGS, widths, null)).append(System.lineSeparator());
-    lines.forEach(
-        line ->
-            text.append(row(line.cells(), widths, line.severity())).append(System.lineSeparator()));
+    lines.forEach(line ->
+        text.append(row(line.cells(), widths, line.severity())).append(System.lineSeparator()));
     status.servers().stream()
         .filter(server -> !server.isUp())
         .forEach(down -> text.append(down(down)));
     status.outboxes().stream()
         .filter(outbox -> outbox.outbox().diagnoses().isEmpty())
-        .forEach(
-            outbox ->
-                text.append(
-                    "%n%s/%s: %s"
-                        .formatted(
-                            outbox.server(),
-                            TerminalText.printable(outbox.name()),
-                            outbox.outbox().cause())));
+        .forEach(outbox ->
+            text.append(
+                "%n%s/%s: %s"
+                    .formatted(
+                        outbox.server(),
+                        TerminalText.printable(outbox.name()),
+                        outbox.outbox().cause())));
     Incident.of(status).stream()
-        .filter(
-            incident ->
-                incident.cause().kind() != Condition.SERVER_UNREACHABLE
-                    && CheckState.of(incident.cause()) != CheckState.OK)
+        .filter(incident ->
+            incident.cause().kind() != Condition.SERVER_UNREACHABLE
+                && CheckState.of(incident.cause()) != CheckState.OK)
         .forEach(incident -> text.append(advice(incident)));
     return text.toString().stripTrailing();
   }
@@ -122,11 +119,10 @@ final class WatchTable {
 
   private static int[] widths(List<Line> lines) {
     return IntStream.range(0, HEADINGS.size())
-        .map(
-            column ->
-                lines.stream()
-                    .mapToInt(line -> line.cells().get(column).length())
-                    .reduce(HEADINGS.get(column).length(), Math::max))
+        .map(column ->
+            lines.stream()
+                .mapToInt(line -> line.cells().get(column).length())
+                .reduce(HEADINGS.get(column).length(), Math::max))
         .toArray();
   }
 

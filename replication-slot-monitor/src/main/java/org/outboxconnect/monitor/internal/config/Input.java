@@ -113,12 +113,11 @@ final class Input {
    * no item 1.
    */
   void reportUnusedVariables() {
-    variables.forEach(
-        (name, variable) -> {
-          if (!usedVariables.contains(name)) {
-            problem(variable.origin(), "consecutive indexes", "a gap", "number the items from 0");
-          }
-        });
+    variables.forEach((name, variable) -> {
+      if (!usedVariables.contains(name)) {
+        problem(variable.origin(), "consecutive indexes", "a gap", "number the items from 0");
+      }
+    });
   }
 
   void problem(String path, String expected, String found, String hint) {

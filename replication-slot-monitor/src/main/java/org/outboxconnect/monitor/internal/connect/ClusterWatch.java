@@ -137,13 +137,12 @@ final class ClusterWatch implements AutoCloseable {
     Future<?> pending = pendingByServer.get(server);
     if (pending == null || pending.isDone()) {
       pending =
-          submit(
-              () -> {
-                if (discovers) {
-                  discover(server);
-                }
-                connectors(server).forEach(this::read);
-              });
+          submit(() -> {
+            if (discovers) {
+              discover(server);
+            }
+            connectors(server).forEach(this::read);
+          });
       pendingByServer.put(server, pending);
     }
     return pending;
@@ -200,10 +199,9 @@ final class ClusterWatch implements AutoCloseable {
     boolean isRunning =
         reading
             .value()
-            .filter(
-                found ->
-                    found.isSaidToRun()
-                        && found.tasks().stream().noneMatch(ConnectSample.Task::isOrphaned))
+            .filter(found ->
+                found.isSaidToRun()
+                    && found.tasks().stream().noneMatch(ConnectSample.Task::isOrphaned))
             .isPresent();
     Lsn earlierOffset = null;
     if (!isDue && isRunning) {
@@ -264,16 +262,15 @@ final class ClusterWatch implements AutoCloseable {
     return Stream.concat(
         current.connectors().stream().map(this::status),
         Stream.ofNullable(current.problem())
-            .map(
-                problem ->
-                    new ConnectorStatus(
-                        config.name(),
-                        ConnectorStatus.UNIDENTIFIED,
-                        config.discoverFor().get(0).name(),
-                        null,
-                        problem,
-                        0,
-                        current.foundNone() ? worker : null)));
+            .map(problem ->
+                new ConnectorStatus(
+                    config.name(),
+                    ConnectorStatus.UNIDENTIFIED,
+                    config.discoverFor().get(0).name(),
+                    null,
+                    problem,
+                    0,
+                    current.foundNone() ? worker : null)));
   }
 
   private ConnectorStatus status(Watched connector) {
@@ -306,15 +303,14 @@ final class ClusterWatch implements AutoCloseable {
 
   private Future<?> submit(Runnable work) {
     try {
-      return thread.submit(
-          () -> {
-            try {
-              work.run();
-            } catch (RuntimeException failure) {
-              Level level = thread.isShutdown() ? Level.DEBUG : Level.WARNING;
-              LOG.log(level, "Request to cluster [{0}] failed: {1}", config.name(), failure);
-            }
-          });
+      return thread.submit(() -> {
+        try {
+          work.run();
+        } catch (RuntimeException failure) {
+          Level level = thread.isShutdown() ? Level.DEBUG : Level.WARNING;
+          LOG.log(level, "Request to cluster [{0}] failed: {1}", config.name(), failure);
+        }
+      });
     } catch (RejectedExecutionException closed) {
       return CompletableFuture.completedFuture(null);
     }

@@ -64,21 +64,18 @@ final class ConnectorProbe {
     Optional<Answer> config = get(path(connector) + "/config", time).value();
     config.ifPresent(settings -> lastSettings.put(connector, settings));
     return get(path(connector) + "/status", time)
-        .map(
-            status -> {
-              Connector found =
-                  Connector.of(
-                      connector, lastSettings.getOrDefault(connector, Answer.EMPTY), status);
-              boolean asks = areOffsetsDue || !found.state().equals(ConnectSample.RUNNING);
-              Map<String, Long> offset =
-                  asks && config.isPresent() ? offset(found, time) : Map.of();
-              return found.sample(
-                  found.ownState(),
-                  liveness.checked(found.tasks(), time),
-                  offset,
-                  rivals(found, time),
-                  rest.url());
-            });
+        .map(status -> {
+          Connector found =
+              Connector.of(connector, lastSettings.getOrDefault(connector, Answer.EMPTY), status);
+          boolean asks = areOffsetsDue || !found.state().equals(ConnectSample.RUNNING);
+          Map<String, Long> offset = asks && config.isPresent() ? offset(found, time) : Map.of();
+          return found.sample(
+              found.ownState(),
+              liveness.checked(found.tasks(), time),
+              offset,
+              rivals(found, time),
+              rest.url());
+        });
   }
 
   /**

@@ -84,11 +84,10 @@ final class OffsetMatches {
       List<Connector> fitting =
           candidates.stream()
               .filter(one -> known.stream().noneMatch(each -> each.name().equals(one.name())))
-              .filter(
-                  one ->
-                      Connector.committed(probe.offset(one, time))
-                          .filter(offset -> OffsetSchedule.fits(offset, slot, sample))
-                          .isPresent())
+              .filter(one ->
+                  Connector.committed(probe.offset(one, time))
+                      .filter(offset -> OffsetSchedule.fits(offset, slot, sample))
+                      .isPresent())
               .toList();
       if (fitting.size() == 1) {
         isNew |= matches.add(Match.of(server, fitting.get(0)));

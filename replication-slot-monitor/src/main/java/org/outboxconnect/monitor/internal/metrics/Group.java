@@ -147,9 +147,8 @@ final class Group<T> {
                 family.metadata(),
                 things.entrySet().stream()
                     .filter(thing -> !values.apply(thing.getValue()).isEmpty())
-                    .map(
-                        thing ->
-                            thing.getKey().merge(Labels.of(facts, values.apply(thing.getValue()))))
+                    .map(thing ->
+                        thing.getKey().merge(Labels.of(facts, values.apply(thing.getValue()))))
                     .map(InfoDataPointSnapshot::new)
                     .toList()));
   }
@@ -168,13 +167,12 @@ final class Group<T> {
 
   private Map<Labels, Double> values(Family family, Map<Labels, T> things, Value<T> value) {
     Map<Labels, Double> values = new LinkedHashMap<>();
-    things.forEach(
-        (labelled, thing) -> {
-          Number number = !family.lasting() && stale.test(thing) ? null : value.of(thing);
-          if (number != null) {
-            values.put(labelled, number.doubleValue());
-          }
-        });
+    things.forEach((labelled, thing) -> {
+      Number number = !family.lasting() && stale.test(thing) ? null : value.of(thing);
+      if (number != null) {
+        values.put(labelled, number.doubleValue());
+      }
+    });
     return values;
   }
 

@@ -38,12 +38,9 @@ record ScrapedServer(ServerStatus server, boolean stale, Thresholds thresholds) 
 
   static List<ScrapedServer> of(MonitorStatus status) {
     return status.servers().stream()
-        .map(
-            server ->
-                new ScrapedServer(
-                    server,
-                    server.isStale(status.at(), status.pollInterval()),
-                    status.thresholds()))
+        .map(server ->
+            new ScrapedServer(
+                server, server.isStale(status.at(), status.pollInterval()), status.thresholds()))
         .toList();
   }
 

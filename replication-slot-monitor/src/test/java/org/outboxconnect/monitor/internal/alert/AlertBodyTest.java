@@ -60,7 +60,8 @@ class AlertBodyTest {
             • First
             • Second
             • Third
-            Runbook: http://monitor/runbook""");
+            Runbook: http://monitor/runbook\
+            """);
   }
 
   private static AlertMessage message(Reason reason, Finding finding) {

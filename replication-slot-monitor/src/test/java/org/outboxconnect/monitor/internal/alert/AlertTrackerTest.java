@@ -222,13 +222,12 @@ class AlertTrackerTest {
 
   private static List<String> told(List<AlertMessage> messages) {
     return messages.stream()
-        .map(
-            message ->
-                "%s %s %s"
-                    .formatted(
-                        Words.label(message.reason()),
-                        message.finding().kind().label(),
-                        message.finding().severity().name().toLowerCase(Locale.ROOT)))
+        .map(message ->
+            "%s %s %s"
+                .formatted(
+                    Words.label(message.reason()),
+                    message.finding().kind().label(),
+                    message.finding().severity().name().toLowerCase(Locale.ROOT)))
         .toList();
   }
 

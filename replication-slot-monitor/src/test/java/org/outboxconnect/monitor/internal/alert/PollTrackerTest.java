@@ -62,11 +62,10 @@ class PollTrackerTest {
     assertThat(tracker.of(main.fail().status()))
         .flatExtracting(PollResult::findings)
         .singleElement()
-        .satisfies(
-            found -> {
-              assertThat(found).returns("server_unreachable", Finding::name);
-              assertThat(found.cause()).contains("60 s", "08001 refused");
-            });
+        .satisfies(found -> {
+          assertThat(found).returns("server_unreachable", Finding::name);
+          assertThat(found.cause()).contains("60 s", "08001 refused");
+        });
     assertThat(tracker.of(main.succeed().status())).flatExtracting(PollResult::findings).isEmpty();
   }
 

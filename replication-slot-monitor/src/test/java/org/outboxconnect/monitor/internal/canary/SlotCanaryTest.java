@@ -65,10 +65,9 @@ class SlotCanaryTest {
 
     assertThat(written)
         .hasSize(3)
-        .satisfies(
-            times ->
-                assertThat(Duration.between(times.get(0), times.get(1)))
-                    .isEqualTo(Duration.ofSeconds(60)));
+        .satisfies(times ->
+            assertThat(Duration.between(times.get(0), times.get(1)))
+                .isEqualTo(Duration.ofSeconds(60)));
   }
 
   @Test

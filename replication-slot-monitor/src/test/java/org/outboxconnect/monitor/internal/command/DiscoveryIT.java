@@ -265,13 +265,12 @@ class DiscoveryIT {
     try (Monitor monitor = start(Duration.ofMillis(100))) {
       List<List<Condition>> polls = new CopyOnWriteArrayList<>();
       // At this interval, one slow poll also makes the server count as unreachable.
-      monitor.onStatus(
-          status ->
-              polls.add(
-                  kinds(status).stream()
-                      .filter(kind -> kind != Condition.SERVER_UNREACHABLE)
-                      .filter(kind -> kind != Condition.NO_RELAY)
-                      .toList()));
+      monitor.onStatus(status ->
+          polls.add(
+              kinds(status).stream()
+                  .filter(kind -> kind != Condition.SERVER_UNREACHABLE)
+                  .filter(kind -> kind != Condition.NO_RELAY)
+                  .toList()));
       Wait.require("a poll", Duration.ofSeconds(30), () -> !polls.isEmpty());
       sql("SELECT outbox_release()");
       await(monitor, Condition.OLDEST_UNPUBLISHED_TOO_OLD);
@@ -374,11 +373,10 @@ class DiscoveryIT {
       try {
         assertThat(kinds(poll())).doesNotContain(Condition.STANDBY_BLOCKS_COMMITS);
         Future<?> commit =
-            service.submit(
-                () -> {
-                  connection.commit();
-                  return null;
-                });
+            service.submit(() -> {
+              connection.commit();
+              return null;
+            });
         await(
             "SELECT bool_or(wait_event = 'SyncRep' AND query_start < now() - interval '10 seconds') FROM pg_stat_activity");
 

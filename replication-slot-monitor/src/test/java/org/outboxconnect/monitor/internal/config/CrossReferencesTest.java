@@ -77,11 +77,10 @@ class CrossReferencesTest {
   void should_be_refused_when_they_do_not_fit(String text, String path, String hint) {
     assertThat(Yaml.problems(folder, text))
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.path()).isEqualTo(path);
-              assertThat(problem.hint()).contains(hint);
-            });
+        .satisfies(problem -> {
+          assertThat(problem.path()).isEqualTo(path);
+          assertThat(problem.hint()).contains(hint);
+        });
   }
 
   @Test

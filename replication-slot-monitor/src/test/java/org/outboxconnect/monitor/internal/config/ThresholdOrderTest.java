@@ -34,13 +34,12 @@ class ThresholdOrderTest {
       String settings, String key, String other, String found) {
     assertThat(Yaml.problems(folder, Yaml.SERVER + "thresholds: {%s}\n".formatted(settings)))
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.path()).isEqualTo("thresholds." + key);
-              assertThat(problem.expected()).contains(other);
-              assertThat(problem.found()).isEqualTo(found);
-              assertThat(problem.hint()).contains("must not be greater", "change one of them");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.path()).isEqualTo("thresholds." + key);
+          assertThat(problem.expected()).contains(other);
+          assertThat(problem.found()).isEqualTo(found);
+          assertThat(problem.hint()).contains("must not be greater", "change one of them");
+        });
   }
 
   @Test

@@ -223,14 +223,13 @@ class MonitorServerTest {
 
   @Test
   void should_say_where_when_the_host_has_no_address() {
-    assertThatThrownBy(
-            () ->
-                Servers.start(
-                    new MonitorConfig.Listen("no-such-host.invalid", 0),
-                    () -> status,
-                    () -> true,
-                    new PrometheusRegistry(),
-                    () -> now))
+    assertThatThrownBy(() ->
+            Servers.start(
+                new MonitorConfig.Listen("no-such-host.invalid", 0),
+                () -> status,
+                () -> true,
+                new PrometheusRegistry(),
+                () -> now))
         .isInstanceOf(ListenException.class)
         .hasMessageContaining("[no-such-host.invalid:0]: the host name does not resolve");
   }

@@ -52,13 +52,12 @@ class MetricsReferenceTest {
   @Test
   void should_name_units_and_types_as_openmetrics_wants_it() {
     assertThat(families())
-        .allSatisfy(
-            family -> {
-              assertThat(family.name()).matches("outbox_[a-z]+(_[a-z]+)*");
-              assertThat(family.help()).doesNotEndWith(".").doesNotContain("\n");
-              assertThat(family.name()).matches(nameOf(family));
-              assertThat(family.labels()).doesNotHaveDuplicates().doesNotContain("pid", "lsn");
-            })
+        .allSatisfy(family -> {
+          assertThat(family.name()).matches("outbox_[a-z]+(_[a-z]+)*");
+          assertThat(family.help()).doesNotEndWith(".").doesNotContain("\n");
+          assertThat(family.name()).matches(nameOf(family));
+          assertThat(family.labels()).doesNotHaveDuplicates().doesNotContain("pid", "lsn");
+        })
         .extracting(Family::name)
         .doesNotHaveDuplicates()
         .hasSizeGreaterThan(40);
@@ -93,16 +92,15 @@ class MetricsReferenceTest {
 
   private static String golden() {
     return families().stream()
-        .map(
-            family ->
-                "%s | %s | %s | %s | %s | %s\n"
-                    .formatted(
-                        family.name(),
-                        type(family),
-                        unit(family),
-                        String.join(",", family.labels()),
-                        family.lasting() ? "stays" : "absent when stale",
-                        family.help()))
+        .map(family ->
+            "%s | %s | %s | %s | %s | %s\n"
+                .formatted(
+                    family.name(),
+                    type(family),
+                    unit(family),
+                    String.join(",", family.labels()),
+                    family.lasting() ? "stays" : "absent when stale",
+                    family.help()))
         .sorted()
         .collect(Collectors.joining());
   }
@@ -116,16 +114,15 @@ class MetricsReferenceTest {
   private static String section(StatusMetrics.Section<?> section) {
     Stream<String> rows =
         section.group().families().stream()
-            .map(
-                family ->
-                    "| `%s` | %s | %s | %s | %s | %s |\n"
-                        .formatted(
-                            family.name(),
-                            type(family),
-                            unit(family),
-                            labels(family),
-                            family.lasting() ? "stays" : "absent",
-                            family.help()));
+            .map(family ->
+                "| `%s` | %s | %s | %s | %s | %s |\n"
+                    .formatted(
+                        family.name(),
+                        type(family),
+                        unit(family),
+                        labels(family),
+                        family.lasting() ? "stays" : "absent",
+                        family.help()));
     return rows.collect(
         Collectors.joining(
             "",

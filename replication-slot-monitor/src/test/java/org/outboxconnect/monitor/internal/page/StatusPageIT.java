@@ -81,11 +81,10 @@ class StatusPageIT {
   /** The scheme decides the contrasts and the width decides the layout, independently. */
   static Stream<View> views() {
     return Stream.of(Scene.values())
-        .flatMap(
-            scene ->
-                Stream.of(
-                    new View(scene, ColorScheme.LIGHT, DESKTOP),
-                    new View(scene, ColorScheme.DARK, PHONE)));
+        .flatMap(scene ->
+            Stream.of(
+                new View(scene, ColorScheme.LIGHT, DESKTOP),
+                new View(scene, ColorScheme.DARK, PHONE)));
   }
 
   /** Each scene once, and the fullest in both ways. */

@@ -55,12 +55,11 @@ final class Tab implements AutoCloseable {
   Tab(BrowserContext context, String url) {
     this.context = context;
     page = context.newPage();
-    page.onConsoleMessage(
-        message -> {
-          if (!message.type().equals("log")) {
-            complaints.add(message.text());
-          }
-        });
+    page.onConsoleMessage(message -> {
+      if (!message.type().equals("log")) {
+        complaints.add(message.text());
+      }
+    });
     page.navigate(url);
   }
 

@@ -111,15 +111,13 @@ class MonitorIT {
     AtomicInteger told = new AtomicInteger();
     AtomicReference<MonitorStatus> last = new AtomicReference<>();
     try (Monitor monitor = monitor()) {
-      monitor.onStatus(
-          status -> {
-            throw new IllegalStateException("planted");
-          });
-      monitor.onStatus(
-          status -> {
-            told.incrementAndGet();
-            last.set(status);
-          });
+      monitor.onStatus(status -> {
+        throw new IllegalStateException("planted");
+      });
+      monitor.onStatus(status -> {
+        told.incrementAndGet();
+        last.set(status);
+      });
       awaitUp(monitor);
       await("listeners to be told", () -> told.get() > 3);
       assertThat(monitor.isAlive()).isTrue();

@@ -65,10 +65,9 @@ class ServerLoopTest {
   @Test
   void should_go_on_when_a_round_throws() {
     Counting round =
-        new Counting(
-            () -> {
-              throw new IllegalStateException("planted");
-            });
+        new Counting(() -> {
+          throw new IllegalStateException("planted");
+        });
     try (ServerLoop loop = ServerLoop.start("a", SHORT, round::run, round::end)) {
       Wait.require("further rounds", GENEROUS, () -> round.rounds.get() > 3);
       assertThat(loop.isAlive(System.nanoTime())).isTrue();
@@ -96,10 +95,9 @@ class ServerLoopTest {
   @Test
   void should_not_be_alive_when_its_thread_has_died() {
     Counting round =
-        new Counting(
-            () -> {
-              throw new PlantedError();
-            });
+        new Counting(() -> {
+          throw new PlantedError();
+        });
     try (ServerLoop loop = ServerLoop.start("a", HOUR, round::run, round::end)) {
       Wait.require("the end", GENEROUS, () -> !loop.isAlive(System.nanoTime()));
     }

@@ -141,12 +141,11 @@ final class FlatRecord {
 
   private Headers headers() {
     Headers headers = given.duplicate();
-    pieces.forEach(
-        (name, text) -> {
-          if (!name.equals(KEY) && !name.equals(VALUE)) {
-            headers.addString(PREFIX + name, text);
-          }
-        });
+    pieces.forEach((name, text) -> {
+      if (!name.equals(KEY) && !name.equals(VALUE)) {
+        headers.addString(PREFIX + name, text);
+      }
+    });
     kept.forEach(headers::add);
     if (pieces.containsKey(VALUE)) {
       PayloadMarker.addTo(headers, format);

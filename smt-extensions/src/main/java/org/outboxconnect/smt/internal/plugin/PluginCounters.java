@@ -62,14 +62,13 @@ public final class PluginCounters {
    * and register its metrics.
    */
   public void showIn(PluginMetrics metrics) {
-    counters.forEach(
-        (name, count) -> {
-          Gauge<Long> value = (config, now) -> count.sum();
-          int start = 1;
-          while (!added(metrics, name, start, value)) {
-            start++;
-          }
-        });
+    counters.forEach((name, count) -> {
+      Gauge<Long> value = (config, now) -> count.sum();
+      int start = 1;
+      while (!added(metrics, name, start, value)) {
+        start++;
+      }
+    });
   }
 
   private static boolean added(PluginMetrics metrics, Name name, int start, Gauge<Long> value) {

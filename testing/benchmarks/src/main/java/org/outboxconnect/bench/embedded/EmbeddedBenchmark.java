@@ -116,12 +116,11 @@ public final class EmbeddedBenchmark implements Benchmark {
       RivalJvm jvm = entry.getValue();
       EmbeddedLines.Figures figures = EmbeddedLines.of(rival);
       latency(RunningRival.contender(stack, jvm, rival.steadyRate()), round)
-          .ifPresent(
-              latency -> {
-                put(latency, figures, values);
-                values.merge(
-                    EmbeddedLines.BEST_RIVAL_P50.key(), latency.percentileMillis(50), Math::min);
-              });
+          .ifPresent(latency -> {
+            put(latency, figures, values);
+            values.merge(
+                EmbeddedLines.BEST_RIVAL_P50.key(), latency.percentileMillis(50), Math::min);
+          });
       double rate = drain(RunningRival.contender(stack, jvm, rival.backlog()), round);
       values.put(figures.rate().key(), rate);
       values.merge(EmbeddedLines.BEST_RIVAL.key(), rate, Math::max);

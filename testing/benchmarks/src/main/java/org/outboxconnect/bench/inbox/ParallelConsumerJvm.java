@@ -25,11 +25,10 @@ final class ParallelConsumerJvm implements AutoCloseable {
   ParallelConsumerJvm(Path root, InboxServers servers) throws IOException, InterruptedException {
     String classPath =
         RivalJvm.build(root).stream()
-            .map(
-                jar ->
-                    jar.contains("kafka-clients")
-                        ? root.resolve(KAFKA_3).toAbsolutePath().toString()
-                        : jar)
+            .map(jar ->
+                jar.contains("kafka-clients")
+                    ? root.resolve(KAFKA_3).toAbsolutePath().toString()
+                    : jar)
             .collect(Collectors.joining(File.pathSeparator));
     List<String> command =
         JavaCommand.of(classPath, "org.outboxconnect.rivals.ParallelConsumerProcess")

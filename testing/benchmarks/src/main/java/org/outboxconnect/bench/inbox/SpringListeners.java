@@ -113,11 +113,10 @@ final class SpringListeners {
           () -> containers);
       context.register(listener);
       ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-          .filter(
-              name ->
-                  listener == WithAnnotation.class
-                      && name.matches(
-                          "org\\.outboxconnect\\..*\\.(Publish|Inbox|Idempotent)AutoConfiguration"))
+          .filter(name ->
+              listener == WithAnnotation.class
+                  && name.matches(
+                      "org\\.outboxconnect\\..*\\.(Publish|Inbox|Idempotent)AutoConfiguration"))
           .sorted(Comparator.reverseOrder())
           .forEach(name -> context.register(ClassUtils.resolveClassName(name, null)));
       context.refresh();

@@ -41,10 +41,9 @@ public final class TakeoverPeer {
         .deadLetterTopic(InboxServers.DEAD_LETTERS)
         .dataSource(pool)
         .parallelKeys(PARALLEL_KEYS)
-        .handler(
-            (connection, message) -> {
-              Thread.sleep(20);
-              WithInbox.handle(connection, List.of(message), Shipments::insertOneByOne);
-            });
+        .handler((connection, message) -> {
+          Thread.sleep(20);
+          WithInbox.handle(connection, List.of(message), Shipments::insertOneByOne);
+        });
   }
 }

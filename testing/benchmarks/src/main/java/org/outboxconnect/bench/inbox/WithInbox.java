@@ -43,14 +43,13 @@ final class WithInbox {
     consume(
         builder(name, drain)
             .topics(hasPoison ? InboxServers.MIXED : InboxServers.HEALTHY)
-            .batchHandler(
-                (connection, messages) -> {
-                  handle(connection, messages, Shipments::insertTogether);
-                  if (messages.stream().anyMatch(each -> each.partition() == InboxServers.SIXTH)) {
-                    failures.incrementAndGet();
-                    throw new IllegalStateException("poison");
-                  }
-                }),
+            .batchHandler((connection, messages) -> {
+              handle(connection, messages, Shipments::insertTogether);
+              if (messages.stream().anyMatch(each -> each.partition() == InboxServers.SIXTH)) {
+                failures.incrementAndGet();
+                throw new IllegalStateException("poison");
+              }
+            }),
         drain);
     return failures.get();
   }
@@ -68,14 +67,13 @@ final class WithInbox {
           builder(name, drain)
               .topics(InboxServers.KEYED)
               .dataSource(pool)
-              .handler(
-                  (connection, message) -> {
-                    Thread.sleep(20);
-                    if (text(message.key()).equals(failingKey)) {
-                      throw new ConnectException();
-                    }
-                    handle(connection, List.of(message), Shipments::insertOneByOne);
-                  });
+              .handler((connection, message) -> {
+                Thread.sleep(20);
+                if (text(message.key()).equals(failingKey)) {
+                  throw new ConnectException();
+                }
+                handle(connection, List.of(message), Shipments::insertOneByOne);
+              });
       awaitFull(pool);
       consume(threads == 0 ? builder : builder.parallelKeys(threads), drain);
     }
@@ -96,9 +94,8 @@ final class WithInbox {
       } else {
         builder
             .parallelKeys(threads)
-            .handler(
-                (connection, message) ->
-                    handle(connection, List.of(message), Shipments::insertOneByOne));
+            .handler((connection, message) ->
+                handle(connection, List.of(message), Shipments::insertOneByOne));
       }
       awaitFull(pool);
       consume(builder, drain);

@@ -36,9 +36,8 @@ public final class BenchmarkPage {
     String page =
         SECTION
             .matcher(Files.readString(root.resolve(PAGE)))
-            .replaceAll(
-                section ->
-                    Matcher.quoteReplacement(fill(section.group(), run(root, section.group(1)))));
+            .replaceAll(section ->
+                Matcher.quoteReplacement(fill(section.group(), run(root, section.group(1)))));
     return Map.of(
         root.resolve(PAGE), page, root.resolve(CHART), DrainChart.svg(run(root, "pipeline")));
   }

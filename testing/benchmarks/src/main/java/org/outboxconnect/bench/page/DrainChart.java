@@ -26,10 +26,10 @@ final class DrainChart {
     StringBuilder svg =
         new StringBuilder(
             """
-    <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
-    <rect width="700" height="215" fill="#fff"/>
-    <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
-    """);
+            <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
+            <rect width="700" height="215" fill="#fff"/>
+            <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
+            """);
     for (int i = 0; i < BARS.size(); i++) {
       Bar bar = BARS.get(i);
       double rate = bar.rate(run);

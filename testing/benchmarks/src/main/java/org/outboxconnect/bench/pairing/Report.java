@@ -62,13 +62,12 @@ public final class Report {
     Map<Integer, Double> divisors = values(ratio.divisor());
     List<Double> ratios = new ArrayList<>();
     values(ratio.dividend())
-        .forEach(
-            (round, dividend) -> {
-              Double divisor = divisors.get(round);
-              if (divisor != null) {
-                ratios.add(ratio.value(dividend, divisor));
-              }
-            });
+        .forEach((round, dividend) -> {
+          Double divisor = divisors.get(round);
+          if (divisor != null) {
+            ratios.add(ratio.value(dividend, divisor));
+          }
+        });
     return Spread.of(ratios);
   }
 

@@ -79,17 +79,16 @@ final class CpuByGroup implements LongConsumer {
     WORKER_GROUPS.forEach(group -> micros.put(group, 0.0));
     Stream.of(WALSENDER, BROKER, BROKER_JIT, AUTOVACUUM).forEach(group -> micros.put(group, 0.0));
     threads()
-        .forEach(
-            (thread, usage) -> {
-              Usage before = first.get(thread);
-              double used = (usage.nanos() - (before == null ? 0 : before.nanos())) / 1e3 / events;
-              micros.merge(usage.group(), used, Double::sum);
-              if (WORKER_GROUPS.contains(usage.group())) {
-                micros.merge(WORKER, used, Double::sum);
-              } else if (usage.group().equals(BROKER_JIT)) {
-                micros.merge(BROKER, used, Double::sum);
-              }
-            });
+        .forEach((thread, usage) -> {
+          Usage before = first.get(thread);
+          double used = (usage.nanos() - (before == null ? 0 : before.nanos())) / 1e3 / events;
+          micros.merge(usage.group(), used, Double::sum);
+          if (WORKER_GROUPS.contains(usage.group())) {
+            micros.merge(WORKER, used, Double::sum);
+          } else if (usage.group().equals(BROKER_JIT)) {
+            micros.merge(BROKER, used, Double::sum);
+          }
+        });
     return micros;
   }
 

@@ -79,9 +79,8 @@ final class HeldDrain {
     double rate = clock.eventsPerSecondUntil(relay.drain(backlog, clock.andThen(cpu)));
     values.merge(prefix + "_" + PipelineLines.DRAIN, rate, (a, b) -> 2 * a * b / (a + b));
     cpu.microsPerEvent()
-        .forEach(
-            (group, micros) ->
-                values.merge(prefix + "_" + group + "_cpu_us", micros, (a, b) -> (a + b) / 2));
+        .forEach((group, micros) ->
+            values.merge(prefix + "_" + group + "_cpu_us", micros, (a, b) -> (a + b) / 2));
   }
 
   private void measureLagAndHeap(String prefix) throws SQLException, IOException {

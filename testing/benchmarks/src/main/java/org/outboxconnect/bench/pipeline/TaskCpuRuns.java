@@ -90,12 +90,11 @@ public final class TaskCpuRuns implements AutoCloseable {
     // A name of its own for each run: Connect keeps offsets by connector name.
     String name = "smt-%s-%d".formatted(chain.name().toLowerCase(ROOT).replace('_', '-'), ++runs);
     return new RelayRun(stack, requireNonNull(sides.get(chain)), name)
-        .measure(
-            relay -> {
-              CpuClock clock = new CpuClock(stack.connect().worker(0).pid());
-              relay.drain(backlog, clock);
-              return clock.microsPerEvent();
-            });
+        .measure(relay -> {
+          CpuClock clock = new CpuClock(stack.connect().worker(0).pid());
+          relay.drain(backlog, clock);
+          return clock.microsPerEvent();
+        });
   }
 
   @Override

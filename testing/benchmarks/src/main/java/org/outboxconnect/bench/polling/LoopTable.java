@@ -17,7 +17,8 @@ enum LoopTable {
       CREATE INDEX ON plain.outbox (position) WHERE published_at IS NULL;
       INSERT INTO plain.outbox SELECT * FROM public.outbox;
       TRUNCATE public.outbox;
-      SET search_path = plain""",
+      SET search_path = plain\
+      """,
       "DROP SCHEMA plain CASCADE");
 
   private final String create;

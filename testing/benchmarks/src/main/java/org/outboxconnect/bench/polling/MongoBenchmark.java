@@ -107,13 +107,12 @@ public final class MongoBenchmark implements Benchmark {
       outbox.appendAll(
           session,
           events.stream()
-              .map(
-                  event ->
-                      OutboxEvent.of(
-                          event.aggregateType(),
-                          event.aggregateId(),
-                          BenchEvent.EVENT_TYPE,
-                          event.payload()))
+              .map(event ->
+                  OutboxEvent.of(
+                      event.aggregateType(),
+                      event.aggregateId(),
+                      BenchEvent.EVENT_TYPE,
+                      event.payload()))
               .toList());
       session.commitTransaction();
     }
@@ -146,14 +145,13 @@ public final class MongoBenchmark implements Benchmark {
 
   private AutoCloseable startLoop(String database) {
     FutureTask<Long> loop =
-        new FutureTask<>(
-            () ->
-                drain(
-                    client
-                        .getDatabase(database)
-                        .getCollection("outbox")
-                        .withReadConcern(ReadConcern.MAJORITY),
-                    database + ".events"));
+        new FutureTask<>(() ->
+            drain(
+                client
+                    .getDatabase(database)
+                    .getCollection("outbox")
+                    .withReadConcern(ReadConcern.MAJORITY),
+                database + ".events"));
     new Thread(loop, "batch-loop").start();
     return loop::get;
   }

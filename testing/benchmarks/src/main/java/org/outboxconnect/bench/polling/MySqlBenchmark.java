@@ -115,12 +115,11 @@ public final class MySqlBenchmark implements Benchmark {
 
   private AutoCloseable startLoop(String topic) {
     FutureTask<Long> loop =
-        new FutureTask<>(
-            () -> {
-              try (Connection connection = server.connect(DATABASE)) {
-                return MySqlBatchLoop.drain(connection, broker.bootstrapServers(), topic);
-              }
-            });
+        new FutureTask<>(() -> {
+          try (Connection connection = server.connect(DATABASE)) {
+            return MySqlBatchLoop.drain(connection, broker.bootstrapServers(), topic);
+          }
+        });
     new Thread(loop, "batch-loop").start();
     return loop::get;
   }

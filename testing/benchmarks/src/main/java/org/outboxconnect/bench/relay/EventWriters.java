@@ -34,12 +34,11 @@ public final class EventWriters {
   List<Latency.Writer> single(Runnable afterCommit) {
     List<Latency.Writer> writers = new ArrayList<>();
     for (Connection connection : connections) {
-      writers.add(
-          sequence -> {
-            write(connection, sequence, 1);
-            afterCommit.run();
-            return System.nanoTime();
-          });
+      writers.add(sequence -> {
+        write(connection, sequence, 1);
+        afterCommit.run();
+        return System.nanoTime();
+      });
     }
     return writers;
   }

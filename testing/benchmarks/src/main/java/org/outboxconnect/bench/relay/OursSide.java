@@ -26,7 +26,8 @@ public final class OursSide extends PackagedSide implements SlotSide {
       """
       SELECT relay <> 'cdc' OR (SELECT max(position) FROM outbox WHERE published_at IS NULL)
         IS NOT DISTINCT FROM (SELECT row_position FROM outbox_held ORDER BY slot_name DESC, place DESC LIMIT 1)
-      FROM outbox_registry WHERE outbox_table = 'outbox'::regclass""";
+      FROM outbox_registry WHERE outbox_table = 'outbox'::regclass\
+      """;
 
   private static final Duration CHECK = Duration.ofMillis(10);
   private static final Duration TIMEOUT = Duration.ofMinutes(5);

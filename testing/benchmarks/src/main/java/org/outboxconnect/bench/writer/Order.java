@@ -15,7 +15,8 @@ final class Order implements Call {
       INSERT INTO products SELECT id, 10, 1e9 FROM generate_series(0, 999) AS id;
       CREATE TABLE orders (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer int, created_at timestamptz DEFAULT now());
       CREATE TABLE order_lines (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, product int, quantity int);
-      GRANT SELECT, INSERT, UPDATE ON products, orders, order_lines TO PUBLIC""";
+      GRANT SELECT, INSERT, UPDATE ON products, orders, order_lines TO PUBLIC\
+      """;
 
   private static final List<String> STATEMENTS =
       List.of(

@@ -147,13 +147,9 @@ final class Series {
     List<BenchEvent> events = BenchEvent.range("Order", sequence, batch);
     sequence += batch;
     return events.stream()
-        .map(
-            event ->
-                OutboxEvent.of(
-                    event.aggregateType(),
-                    event.aggregateId(),
-                    BenchEvent.EVENT_TYPE,
-                    event.payload()))
+        .map(event ->
+            OutboxEvent.of(
+                event.aggregateType(), event.aggregateId(), BenchEvent.EVENT_TYPE, event.payload()))
         .toList();
   }
 }

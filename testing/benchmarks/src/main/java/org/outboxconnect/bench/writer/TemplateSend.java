@@ -74,10 +74,9 @@ final class TemplateSend implements Call, AutoCloseable {
 
   @Override
   public void write(Connection unused, List<OutboxEvent> events) {
-    transactions.executeWithoutResult(
-        status ->
-            events.forEach(
-                event -> template.send(TOPIC, event.aggregateId(), event.payloadJson()).join()));
+    transactions.executeWithoutResult(status ->
+        events.forEach(
+            event -> template.send(TOPIC, event.aggregateId(), event.payloadJson()).join()));
   }
 
   @Override

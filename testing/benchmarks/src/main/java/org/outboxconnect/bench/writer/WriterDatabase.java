@@ -71,14 +71,16 @@ final class WriterDatabase implements AutoCloseable {
         """
         CREATE TABLE %1$s (LIKE %2$s INCLUDING ALL);
         ALTER TABLE %1$s DROP COLUMN position, DROP COLUMN transient;
-        GRANT INSERT ON %1$s TO %3$s"""
+        GRANT INSERT ON %1$s TO %3$s\
+        """
             .formatted(ADOPTED, PLAIN, SERVICE));
     execute("CALL outbox_adopt('%s', send_unpublished => true)".formatted(ADOPTED));
     for (String table : List.of(HANDWRITTEN, INSERT_ONLY)) {
       execute(
           """
           CREATE TABLE %1$s (id uuid PRIMARY KEY, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb);
-          GRANT INSERT, SELECT, DELETE ON %1$s TO %2$s"""
+          GRANT INSERT, SELECT, DELETE ON %1$s TO %2$s\
+          """
               .formatted(table, SERVICE));
     }
     postgres.createDatabase(ONE_TABLE);

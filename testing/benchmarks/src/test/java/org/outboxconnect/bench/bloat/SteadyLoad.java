@@ -44,13 +44,12 @@ final class SteadyLoad implements AutoCloseable {
       for (long transaction = first; !stopped; transaction += CONNECTIONS) {
         List<OutboxEvent> events =
             BenchEvent.range("Order", transaction * batch, batch).stream()
-                .map(
-                    event ->
-                        OutboxEvent.of(
-                            event.aggregateType(),
-                            event.aggregateId(),
-                            BenchEvent.EVENT_TYPE,
-                            event.payload()))
+                .map(event ->
+                    OutboxEvent.of(
+                        event.aggregateType(),
+                        event.aggregateId(),
+                        BenchEvent.EVENT_TYPE,
+                        event.payload()))
                 .toList();
         Background.await(start + (long) (transaction * batch / eventsPerNano));
         writer.appendAll(connection, events);

@@ -55,11 +55,10 @@ class BenchmarkPageTest {
     }
 
     BenchmarkPage.generate(root)
-        .forEach(
-            (file, text) ->
-                assertThat(file)
-                    .as("%s [Hint: run this test with -Doutbox.regenerate=true]", file)
-                    .content(UTF_8)
-                    .isEqualTo(text));
+        .forEach((file, text) ->
+            assertThat(file)
+                .as("%s [Hint: run this test with -Doutbox.regenerate=true]", file)
+                .content(UTF_8)
+                .isEqualTo(text));
   }
 }

@@ -64,13 +64,12 @@ public final class MongoServer implements AutoCloseable {
             .append(
                 "members",
                 ports.stream()
-                    .map(
-                        port ->
-                            new Document("_id", ports.indexOf(port))
-                                .append(
-                                    "arbiterOnly",
-                                    hasArbiter && ports.indexOf(port) == ports.size() - 1)
-                                .append("host", Listeners.HOST + ":" + port))
+                    .map(port ->
+                        new Document("_id", ports.indexOf(port))
+                            .append(
+                                "arbiterOnly",
+                                hasArbiter && ports.indexOf(port) == ports.size() - 1)
+                            .append("host", Listeners.HOST + ":" + port))
                     .toList())
             .append(
                 "settings",

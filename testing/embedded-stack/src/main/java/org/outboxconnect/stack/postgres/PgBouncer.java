@@ -89,18 +89,18 @@ public final class PgBouncer implements AutoCloseable {
 
   private String settings(PostgresServer server, String ignored) {
     return """
-        [databases]
-        %s = host=%s port=%d user=%s password=%s
+    [databases]
+    %s = host=%s port=%d user=%s password=%s
 
-        [pgbouncer]
-        listen_addr = %s
-        listen_port = %d
-        unix_socket_dir =
-        auth_type = any
-        pool_mode = transaction
-        default_pool_size = %d
-        ignore_startup_parameters = %s
-        """
+    [pgbouncer]
+    listen_addr = %s
+    listen_port = %d
+    unix_socket_dir =
+    auth_type = any
+    pool_mode = transaction
+    default_pool_size = %d
+    ignore_startup_parameters = %s
+    """
         .formatted(
             database,
             server.host(),

@@ -48,11 +48,10 @@ enum RunAs {
     return Stream.of(USER_NAMESPACE, NOBODY)
         .filter(RunAs::works)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new StackException(
-                    "PostgreSQL refuses to run as root, and neither [unshare -U] nor [setpriv]"
-                        + " works here. [Hint: run as another user, or install util-linux]"));
+        .orElseThrow(() ->
+            new StackException(
+                "PostgreSQL refuses to run as root, and neither [unshare -U] nor [setpriv]"
+                    + " works here. [Hint: run as another user, or install util-linux]"));
   }
 
   /** The command line that runs the given one as this user. */

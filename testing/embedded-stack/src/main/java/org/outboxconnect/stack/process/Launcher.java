@@ -23,12 +23,11 @@ final class Launcher {
    * not when its process has.
    */
   private static final ExecutorService THREAD =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "outbox-stack-launcher");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "outbox-stack-launcher");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   private Launcher() {}
 

@@ -117,10 +117,8 @@ public final class TracedJvm implements AutoCloseable {
         () -> {
           List<Span> all = spans();
           return all.stream()
-              .filter(
-                  span ->
-                      span.attributes.values().stream()
-                          .anyMatch(text -> text.startsWith(statement)))
+              .filter(span ->
+                  span.attributes.values().stream().anyMatch(text -> text.startsWith(statement)))
               .findFirst()
               .flatMap(span -> pathTo(span, all));
         });

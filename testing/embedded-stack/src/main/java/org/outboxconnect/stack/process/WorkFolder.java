@@ -35,12 +35,11 @@ public final class WorkFolder implements AutoCloseable {
    * @throws StackException if the JVM is ending
    */
   public static WorkFolder create() {
-    return JvmEnd.register(
-        () -> {
-          Path path = Files.createTempDirectory("outbox-stack-");
-          Files.createDirectory(path.resolve("logs"));
-          return new WorkFolder(path);
-        });
+    return JvmEnd.register(() -> {
+      Path path = Files.createTempDirectory("outbox-stack-");
+      Files.createDirectory(path.resolve("logs"));
+      return new WorkFolder(path);
+    });
   }
 
   /** The folder itself; absolute. */

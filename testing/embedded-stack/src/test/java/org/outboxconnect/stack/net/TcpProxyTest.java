@@ -48,11 +48,10 @@ class TcpProxyTest {
     }
     await()
         .atMost(GENEROUS)
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .extracting(Thread::getName)
-                    .noneMatch(name -> name.startsWith("tcp-proxy-" + proxy.port())));
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .extracting(Thread::getName)
+                .noneMatch(name -> name.startsWith("tcp-proxy-" + proxy.port())));
   }
 
   @Test
@@ -63,15 +62,14 @@ class TcpProxyTest {
     }
     Socket client = connect();
     Thread writer =
-        new Thread(
-            () -> {
-              try {
-                client.getOutputStream().write(sent);
-                client.shutdownOutput();
-              } catch (IOException failed) {
-                throw new AssertionError(failed);
-              }
-            });
+        new Thread(() -> {
+          try {
+            client.getOutputStream().write(sent);
+            client.shutdownOutput();
+          } catch (IOException failed) {
+            throw new AssertionError(failed);
+          }
+        });
     writer.start();
 
     assertThat(client.getInputStream().readAllBytes()).isEqualTo(sent);

@@ -51,14 +51,13 @@ class SharedCacheTest {
   void should_leave_nothing_when_the_filling_fails() {
     SharedCache cache = new SharedCache(root);
 
-    assertThatThrownBy(
-            () ->
-                cache.get(
-                    "programs",
-                    folder -> {
-                      Files.writeString(folder.resolve("half"), "");
-                      throw new IOException("disk full");
-                    }))
+    assertThatThrownBy(() ->
+            cache.get(
+                "programs",
+                folder -> {
+                  Files.writeString(folder.resolve("half"), "");
+                  throw new IOException("disk full");
+                }))
         .isInstanceOf(UncheckedIOException.class)
         .hasMessageContaining("programs")
         .hasRootCauseMessage("disk full");

@@ -29,13 +29,12 @@ class FreePortsTest {
     ExecutorService forks = Executors.newSingleThreadExecutor();
     try {
       Future<?> forking =
-          forks.submit(
-              () -> {
-                for (int i = 0; i < 20; i++) {
-                  new ProcessBuilder("true").start().waitFor();
-                }
-                return null;
-              });
+          forks.submit(() -> {
+            for (int i = 0; i < 20; i++) {
+              new ProcessBuilder("true").start().waitFor();
+            }
+            return null;
+          });
       while (!forking.isDone()) {
         assertThat(FreePorts.isFree(port)).isTrue();
       }

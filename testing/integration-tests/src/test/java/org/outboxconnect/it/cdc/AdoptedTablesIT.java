@@ -44,7 +44,8 @@ class AdoptedTablesIT {
         """
         CREATE TABLE app.outbox (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), aggregate_type text DEFAULT 'Plain', aggregate_id text,
           event_type text DEFAULT 'Placed', payload jsonb, headers jsonb DEFAULT '{"v": "2"}', created_at timestamptz DEFAULT now(),
-          published_at timestamptz, tenant_id int DEFAULT 7)""",
+          published_at timestamptz, tenant_id int DEFAULT 7)\
+        """,
         "INSERT INTO app.outbox (aggregate_id, payload, published_at) VALUES ('history', '0', now())",
         "SELECT outbox_create('sales', 'outbox', 'outbox', 'outbox')");
     try (Connection superuser = PIPELINE.superuser()) {
@@ -72,7 +73,8 @@ class AdoptedTablesIT {
     PIPELINE.run(
         """
         CREATE TABLE app.events (id bigserial PRIMARY KEY, aggregate_id uuid, event_type text DEFAULT 'Placed', payload json,
-          created_at timestamp DEFAULT now(), published_at timestamp)""",
+          created_at timestamp DEFAULT now(), published_at timestamp)\
+        """,
         "INSERT INTO app.events (aggregate_id, payload, published_at) VALUES (gen_random_uuid(), '0', now())",
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     ConnectorFile polling =
@@ -104,7 +106,8 @@ class AdoptedTablesIT {
     PIPELINE.run(
         """
         CREATE TABLE app.outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL,
-          type varchar(255) NOT NULL, payload jsonb, tracingspancontext varchar(256))""",
+          type varchar(255) NOT NULL, payload jsonb, tracingspancontext varchar(256))\
+        """,
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
         "CREATE PUBLICATION dbz_publication FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('debezium', 'pgoutput')");
@@ -136,7 +139,8 @@ class AdoptedTablesIT {
                 PIPELINE,
                 """
                 INSERT INTO app.outboxevent VALUES (md5('%%1$d %%2$d')::uuid, 'Order', '%%1$d', 'Placed', '%%2$d', E'#Sat\\ntraceparent=%s\\n');
-                DELETE FROM app.outboxevent WHERE aggregateid = '%%1$d'"""
+                DELETE FROM app.outboxevent WHERE aggregateid = '%%1$d'\
+                """
                     .formatted(TRACEPARENT));
         TopicReader reader = PIPELINE.reader("outbox.event.Order")) {
       reader.await(100);

@@ -146,10 +146,9 @@ class BinaryPayloadsIT {
                   records.stream().map(ConsumerRecord::value).toArray(), values.toArray()))
           .isTrue();
       assertThat(records)
-          .allSatisfy(
-              record ->
-                  assertThat(TopicReader.header(record, "outbox.payload.format"))
-                      .isEqualTo(record.value() == null ? "tombstone" : "bytes"));
+          .allSatisfy(record ->
+              assertThat(TopicReader.header(record, "outbox.payload.format"))
+                  .isEqualTo(record.value() == null ? "tombstone" : "bytes"));
     }
   }
 }

@@ -156,24 +156,23 @@ class CdcPathIT {
     try (TopicReader reader = PIPELINE.reader(topic)) {
       assertThat(reader.await(1))
           .singleElement()
-          .satisfies(
-              record -> {
-                assertThat(record.topic()).isEqualTo(topic);
-                assertThat(TopicReader.key(record)).isEqualTo("Bestellung \"7\" ä€😀");
-                assertThat(TopicReader.value(record))
-                    .isEqualTo(
-                        "{\"a\": [], \"n\": null, \"t\": \"ä€😀 \\\"q\\\"\", \"big\": 9007199254740993,"
-                            + " \"more\": 1234567890123456789, \"total\": 1.10}");
-                assertThat(TopicReader.headers(record))
-                    .containsExactly(
-                        "baggage=user=a%20b+c",
-                        "eventId=0199f000-0000-7000-8000-000000000001",
-                        "eventType=OrderPlaced",
-                        "id=0199f000-0000-7000-8000-000000000001",
-                        "schemaVersion=007",
-                        "traceparent=00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
-                        "tracestate=vendor=1");
-              });
+          .satisfies(record -> {
+            assertThat(record.topic()).isEqualTo(topic);
+            assertThat(TopicReader.key(record)).isEqualTo("Bestellung \"7\" ä€😀");
+            assertThat(TopicReader.value(record))
+                .isEqualTo(
+                    "{\"a\": [], \"n\": null, \"t\": \"ä€😀 \\\"q\\\"\", \"big\": 9007199254740993,"
+                        + " \"more\": 1234567890123456789, \"total\": 1.10}");
+            assertThat(TopicReader.headers(record))
+                .containsExactly(
+                    "baggage=user=a%20b+c",
+                    "eventId=0199f000-0000-7000-8000-000000000001",
+                    "eventType=OrderPlaced",
+                    "id=0199f000-0000-7000-8000-000000000001",
+                    "schemaVersion=007",
+                    "traceparent=00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
+                    "tracestate=vendor=1");
+          });
     }
   }
 

@@ -137,12 +137,11 @@ class ChainFailuresIT {
 
     @RegisterExtension
     static final CdcPipeline PIPELINE =
-        new CdcPipeline(
-            stack ->
-                stack
-                    .connectVersion("3.9")
-                    .pluginFolder(FailingSmt.pluginFolder())
-                    .workerSetting("exactly.once.source.support", "enabled"));
+        new CdcPipeline(stack ->
+            stack
+                .connectVersion("3.9")
+                .pluginFolder(FailingSmt.pluginFolder())
+                .workerSetting("exactly.once.source.support", "enabled"));
 
     On_Connect_3_with_exactly_once() {
       super(PIPELINE);
@@ -154,12 +153,11 @@ class ChainFailuresIT {
 
     @RegisterExtension
     static final CdcPipeline PIPELINE =
-        new CdcPipeline(
-            stack ->
-                stack
-                    .pluginDiscovery("hybrid_warn")
-                    .pluginFolder(FailingSmt.pluginFolder())
-                    .pluginFolder(Path.of("target", "converters").toAbsolutePath()));
+        new CdcPipeline(stack ->
+            stack
+                .pluginDiscovery("hybrid_warn")
+                .pluginFolder(FailingSmt.pluginFolder())
+                .pluginFolder(Path.of("target", "converters").toAbsolutePath()));
 
     On_the_current_worker() {
       super(PIPELINE);

@@ -104,11 +104,10 @@ class CloudEventsIT {
         "SELECT outbox_emit('large', repeat('k', 2500), 'Placed', '1')");
     try (TopicReader reader = PIPELINE.reader("outbox.quarantine")) {
       assertThat(reader.await(2))
-          .allSatisfy(
-              record ->
-                  assertThat(TopicReader.headers(record))
-                      .anyMatch(header -> header.contains("record-size"))
-                      .noneMatch(header -> header.startsWith("ce_")));
+          .allSatisfy(record ->
+              assertThat(TopicReader.headers(record))
+                  .anyMatch(header -> header.contains("record-size"))
+                  .noneMatch(header -> header.startsWith("ce_")));
     }
   }
 }

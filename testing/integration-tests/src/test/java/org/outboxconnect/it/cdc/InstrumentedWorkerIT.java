@@ -119,7 +119,8 @@ class InstrumentedWorkerIT {
         """
         SELECT outbox_append('%1$s', 'a', 'Made', '{}'::jsonb,
             '{"traceparent": "%2$s", "tracestate": "shop=1", "baggage": "tenant=7"}'),
-          outbox_append('%1$s', 'a', 'Made', '{}'::jsonb)"""
+          outbox_append('%1$s', 'a', 'Made', '{}'::jsonb)\
+        """
             .formatted(type, TRACEPARENT));
   }
 

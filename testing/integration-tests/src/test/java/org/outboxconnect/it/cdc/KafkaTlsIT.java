@@ -233,9 +233,8 @@ class KafkaTlsIT {
             Files.createTempFile(folder("trusted"), "ca", ".pem"), trusted.certificate());
     Map<String, String> lines = properties("worker-kafka-tls-scram.properties");
     assertThat(lines.values()).contains("/etc/outbox/tls/kafka-ca.pem");
-    lines.replaceAll(
-        (key, value) ->
-            value.replace("/etc/outbox/tls/kafka-ca.pem", authority.toAbsolutePath().toString()));
+    lines.replaceAll((key, value) ->
+        value.replace("/etc/outbox/tls/kafka-ca.pem", authority.toAbsolutePath().toString()));
     return lines;
   }
 

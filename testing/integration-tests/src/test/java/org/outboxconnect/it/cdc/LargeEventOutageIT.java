@@ -27,11 +27,10 @@ class LargeEventOutageIT {
   /** After one heartbeat interval without a broker, the worker would stop the task. */
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          settings ->
-              settings
-                  .workerSetting("heartbeat.interval.ms", "120000")
-                  .workerSetting("session.timeout.ms", "240000"));
+      new CdcPipeline(settings ->
+          settings
+              .workerSetting("heartbeat.interval.ms", "120000")
+              .workerSetting("session.timeout.ms", "240000"));
 
   @Test
   void should_leave_large_events_in_postgres_while_the_broker_is_down() throws Exception {

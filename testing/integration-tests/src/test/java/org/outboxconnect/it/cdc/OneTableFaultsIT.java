@@ -361,17 +361,16 @@ class OneTableFaultsIT {
             "transforms.guard.on.violation=park", "no table in which to store",
             "publication.name=other", "publication [other] does not exist",
             "table.include.list=public.other", "leaves out the outbox [public.outbox]")
-        .forEach(
-            (setting, reason) -> {
-              String[] parts = setting.split("=", 2);
-              assertThat(
-                      PIPELINE
-                          .rest()
-                          .validate(setup.connector().with(parts[0], parts[1]))
-                          .findValues("errors")
-                          .toString())
-                  .contains(reason);
-            });
+        .forEach((setting, reason) -> {
+          String[] parts = setting.split("=", 2);
+          assertThat(
+                  PIPELINE
+                      .rest()
+                      .validate(setup.connector().with(parts[0], parts[1]))
+                      .findValues("errors")
+                      .toString())
+              .contains(reason);
+        });
 
     setup.run("ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id)");
     assertThat(errors()).contains("lacks the columns [event_type, payload, headers]");

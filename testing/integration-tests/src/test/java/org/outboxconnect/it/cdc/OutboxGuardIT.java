@@ -166,13 +166,11 @@ class OutboxGuardIT {
     try (TopicReader events = PIPELINE.reader("basket.events")) {
       assertThat(events.await(1))
           .singleElement()
-          .satisfies(
-              event -> {
-                assertThat(TopicReader.value(event)).isEqualTo("{\"n\": 1.10, \"t\": \"ä\"}");
-                assertThat(TopicReader.headers(event))
-                    .containsExactly(
-                        "eventId=" + id, "eventType=Happened", "id=" + id, "tenant=blue");
-              });
+          .satisfies(event -> {
+            assertThat(TopicReader.value(event)).isEqualTo("{\"n\": 1.10, \"t\": \"ä\"}");
+            assertThat(TopicReader.headers(event))
+                .containsExactly("eventId=" + id, "eventType=Happened", "id=" + id, "tenant=blue");
+          });
     }
   }
 

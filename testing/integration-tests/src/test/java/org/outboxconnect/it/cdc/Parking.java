@@ -166,9 +166,8 @@ public final class Parking {
     assertThat(records.stream().map(Parking::number).distinct().sorted())
         .containsExactlyElementsOf(expected);
     assertThat(records.stream().collect(Collectors.groupingBy(TopicReader::key)))
-        .allSatisfy(
-            (key, ofKey) ->
-                assertThat(ofKey.stream().map(Parking::number).distinct()).as(key).isSorted());
+        .allSatisfy((key, ofKey) ->
+            assertThat(ofKey.stream().map(Parking::number).distinct()).as(key).isSorted());
   }
 
   static int number(ConsumerRecord<byte[], byte[]> record) {

@@ -52,9 +52,8 @@ class ShardedPathIT {
       assertThat(records).hasSize(rounds * AGGREGATES + 2);
       assertThat(ShardLoad.firsts(records).values().stream().filter(list -> list.size() > 1))
           .hasSize(AGGREGATES)
-          .allSatisfy(
-              numbers ->
-                  assertThat(numbers).isEqualTo(IntStream.range(0, rounds).boxed().toList()));
+          .allSatisfy(numbers ->
+              assertThat(numbers).isEqualTo(IntStream.range(0, rounds).boxed().toList()));
     }
   }
 

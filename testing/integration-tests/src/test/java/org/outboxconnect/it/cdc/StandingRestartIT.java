@@ -34,13 +34,12 @@ class StandingRestartIT {
   /** Another worker takes over 25 seconds after a kill, whichever of the two leads the group. */
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          stack ->
-              stack
-                  .workers(2)
-                  .pluginFolder(FailingSmt.pluginFolder())
-                  .workerSetting("session.timeout.ms", "25000")
-                  .workerSetting("scheduled.rebalance.max.delay.ms", "0"));
+      new CdcPipeline(stack ->
+          stack
+              .workers(2)
+              .pluginFolder(FailingSmt.pluginFolder())
+              .workerSetting("session.timeout.ms", "25000")
+              .workerSetting("scheduled.rebalance.max.delay.ms", "0"));
 
   private final String type = "t" + UUID.randomUUID();
 

@@ -243,7 +243,8 @@ public final class TopicFaults {
         """
         SELECT outbox_append(ARRAY[NULL::uuid], '{%s}', '{%s}', '{Made}',
           ARRAY[to_jsonb(n || ' ' || repeat('x', %d))::text], '{NULL}')
-        FROM generate_series(%d, %d) AS n"""
+        FROM generate_series(%d, %d) AS n\
+        """
             .formatted(type, aggregate, bytes, first, last));
   }
 

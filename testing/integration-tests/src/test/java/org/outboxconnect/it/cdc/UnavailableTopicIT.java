@@ -31,14 +31,13 @@ class UnavailableTopicIT {
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          stack ->
-              stack
-                  .brokers(3)
-                  .workersBehindProxies()
-                  .workerSetting("config.storage.replication.factor", "3")
-                  .workerSetting("offset.storage.replication.factor", "3")
-                  .workerSetting("status.storage.replication.factor", "3"));
+      new CdcPipeline(stack ->
+          stack
+              .brokers(3)
+              .workersBehindProxies()
+              .workerSetting("config.storage.replication.factor", "3")
+              .workerSetting("offset.storage.replication.factor", "3")
+              .workerSetting("status.storage.replication.factor", "3"));
 
   @ParameterizedTest
   @CsvSource({

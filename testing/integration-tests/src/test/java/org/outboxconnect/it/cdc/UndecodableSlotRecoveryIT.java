@@ -34,10 +34,9 @@ class UndecodableSlotRecoveryIT {
       write(1, 6);
       ReadmeCommands.run(PIPELINE, "psql -v ON_ERROR_STOP=1 -f schema/admin/2_publication.sql");
       write(6, 11);
-      assertThatThrownBy(
-              () ->
-                  PIPELINE.run(
-                      "SELECT pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')"))
+      assertThatThrownBy(() ->
+              PIPELINE.run(
+                  "SELECT pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')"))
           .hasMessageContaining("does not exist");
 
       PIPELINE.rest().resume(CONNECTOR);

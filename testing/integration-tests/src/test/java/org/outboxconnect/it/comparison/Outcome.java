@@ -61,11 +61,9 @@ record Outcome(
   /** Counts only the part of each wait that lies after the given time. */
   private static Duration longestWait(Side side, List<Service.Commit> delivered, Instant from) {
     return delivered.stream()
-        .map(
-            commit ->
-                Duration.between(
-                    commit.at().isAfter(from) ? commit.at() : from,
-                    side.arrival(commit).orElseThrow()))
+        .map(commit ->
+            Duration.between(
+                commit.at().isAfter(from) ? commit.at() : from, side.arrival(commit).orElseThrow()))
         .filter(wait -> !wait.isNegative())
         .max(Comparator.naturalOrder())
         .orElse(Duration.ZERO);

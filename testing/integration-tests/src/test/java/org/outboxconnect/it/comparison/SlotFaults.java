@@ -69,12 +69,11 @@ final class SlotFaults {
       try (PostgresServer standby = server.startStandby()) {
         trial
             .service()
-            .pauseDuring(
-                () -> {
-                  String end = database.texts("SELECT pg_current_wal_flush_lsn()").get(0);
-                  Wait.require("the standby", GENEROUS, () -> hasReplayed(standby, end));
-                  server.kill();
-                });
+            .pauseDuring(() -> {
+              String end = database.texts("SELECT pg_current_wal_flush_lsn()").get(0);
+              Wait.require("the standby", GENEROUS, () -> hasReplayed(standby, end));
+              server.kill();
+            });
         standby.stop();
         server.restoreFiles(standby.copyFiles(false));
       }
@@ -121,11 +120,10 @@ final class SlotFaults {
       Service service = trial.service();
       trial.database().execute("CREATE TABLE after_the_backup ()");
       trial.letFaultLast(Duration.ofSeconds(5));
-      service.pauseDuring(
-          () -> {
-            Wait.require("all events", GENEROUS, () -> trial.haveDelivered(service.commits()));
-            server.kill();
-          });
+      service.pauseDuring(() -> {
+        Wait.require("all events", GENEROUS, () -> trial.haveDelivered(service.commits()));
+        server.kill();
+      });
       server.restoreFiles(backup);
       server.start();
       assertThat(trial.database().holds("to_regclass('after_the_backup') IS NULL")).isTrue();

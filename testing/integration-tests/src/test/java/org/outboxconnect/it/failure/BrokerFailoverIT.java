@@ -18,14 +18,13 @@ class BrokerFailoverIT {
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          builder ->
-              builder
-                  .brokers(3)
-                  .brokerSetting("leader.imbalance.check.interval.seconds", "2")
-                  .workerSetting("config.storage.replication.factor", "3")
-                  .workerSetting("offset.storage.replication.factor", "3")
-                  .workerSetting("status.storage.replication.factor", "3"));
+      new CdcPipeline(builder ->
+          builder
+              .brokers(3)
+              .brokerSetting("leader.imbalance.check.interval.seconds", "2")
+              .workerSetting("config.storage.replication.factor", "3")
+              .workerSetting("offset.storage.replication.factor", "3")
+              .workerSetting("status.storage.replication.factor", "3"));
 
   @BeforeAll
   static void prepare() throws Exception {

@@ -92,7 +92,8 @@ class CatchUpIT {
         """
         SELECT outbox_write(array_fill(NULL::uuid, size), array_fill('CatchUp'::text, size), array_fill('a'::text, size), array_fill('Made'::text, size),
           ARRAY(SELECT to_json(md5(random()::text) || md5(random()::text))::text FROM generate_series(1, size[1])), array_fill(NULL::text, size))
-        FROM (SELECT ARRAY[%d]) AS batch (size)"""
+        FROM (SELECT ARRAY[%d]) AS batch (size)\
+        """
             .formatted(BATCH);
     try (Connection service = PIPELINE.service();
         Statement statement = service.createStatement()) {

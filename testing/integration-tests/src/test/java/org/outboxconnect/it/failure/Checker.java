@@ -103,17 +103,16 @@ public final class Checker {
         missing(records).stream().filter(event -> !excused.containsKey(event.id())).toList();
     return missing.stream()
         .findFirst()
-        .flatMap(
-            event ->
-                difference(
-                    Kind.LOST,
-                    "%s of %s, number %d of its aggregate; %d of %d are missing"
-                        .formatted(
-                            event.id(),
-                            event.aggregate(),
-                            numberInAggregate(event),
-                            missing.size(),
-                            committed.size())));
+        .flatMap(event ->
+            difference(
+                Kind.LOST,
+                "%s of %s, number %d of its aggregate; %d of %d are missing"
+                    .formatted(
+                        event.id(),
+                        event.aggregate(),
+                        numberInAggregate(event),
+                        missing.size(),
+                        committed.size())));
   }
 
   private Optional<Difference> unreported(List<Seen> records) {
@@ -158,9 +157,8 @@ public final class Checker {
 
   private Map<Aggregate, List<UUID>> commitOrder() {
     Map<Aggregate, List<UUID>> order = new LinkedHashMap<>();
-    committed.forEach(
-        event ->
-            order.computeIfAbsent(event.aggregate(), any -> new ArrayList<>()).add(event.id()));
+    committed.forEach(event ->
+        order.computeIfAbsent(event.aggregate(), any -> new ArrayList<>()).add(event.id()));
     return order;
   }
 

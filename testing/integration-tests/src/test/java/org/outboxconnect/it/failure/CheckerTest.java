@@ -174,11 +174,10 @@ class CheckerTest {
 
   private void assertFound(Kind kind, String text) {
     assertThat(checker().delivery(records))
-        .hasValueSatisfying(
-            found -> {
-              assertThat(found.kind()).isEqualTo(kind);
-              assertThat(found.text()).contains(text);
-            });
+        .hasValueSatisfying(found -> {
+          assertThat(found.kind()).isEqualTo(kind);
+          assertThat(found.text()).contains(text);
+        });
   }
 
   private Checker checker() {

@@ -40,12 +40,11 @@ final class Database {
 
   /** A connection of the superuser, auto-commit off; waits while the server is away. */
   Connection superuser() {
-    return await(
-        () -> {
-          Connection connection = pipeline.superuser(primary);
-          connection.setAutoCommit(false);
-          return connection;
-        });
+    return await(() -> {
+      Connection connection = pipeline.superuser(primary);
+      connection.setAutoCommit(false);
+      return connection;
+    });
   }
 
   /** Tells an error that goes by, of a server or connection that is away, from a mistake. */

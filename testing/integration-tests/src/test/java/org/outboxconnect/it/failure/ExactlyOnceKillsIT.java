@@ -31,10 +31,9 @@ class ExactlyOnceKillsIT {
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
-      new CdcPipeline(
-          builder ->
-              builder.furtherWorkerProperties(
-                  CdcPipeline.root().resolve("connector-configs/worker-exactly-once.properties")));
+      new CdcPipeline(builder ->
+          builder.furtherWorkerProperties(
+              CdcPipeline.root().resolve("connector-configs/worker-exactly-once.properties")));
 
   @Test
   @Tag("ci")

@@ -79,14 +79,12 @@ final class IsolatedReader implements AutoCloseable {
         List<Seen> batch = new ArrayList<>();
         consumer
             .poll(POLL)
-            .forEach(
-                record -> {
-                  byte[] id = record.headers().lastHeader("eventId").value();
-                  Aggregate aggregate = new Aggregate("", new String(record.key(), UTF_8));
-                  batch.add(
-                      new Seen(
-                          UUID.fromString(new String(id, UTF_8)), aggregate, 0, record.offset()));
-                });
+            .forEach(record -> {
+              byte[] id = record.headers().lastHeader("eventId").value();
+              Aggregate aggregate = new Aggregate("", new String(record.key(), UTF_8));
+              batch.add(
+                  new Seen(UUID.fromString(new String(id, UTF_8)), aggregate, 0, record.offset()));
+            });
         synchronized (this) {
           records.addAll(batch);
         }

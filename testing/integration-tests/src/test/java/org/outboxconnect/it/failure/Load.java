@@ -45,11 +45,10 @@ final class Load implements AutoCloseable {
     for (int writer = 0; writer < writers.size(); writer++) {
       int number = writer;
       threads.add(
-          executor.submit(
-              () -> {
-                write(number);
-                return null;
-              }));
+          executor.submit(() -> {
+            write(number);
+            return null;
+          }));
     }
   }
 

@@ -173,11 +173,10 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
     undone.addAll(
         scenario
             .ledger()
-            .events(
-                each ->
-                    each.end().isAfter(begin)
-                        && each.end().isBefore(known)
-                        && !marks.contains(each.mark())));
+            .events(each ->
+                each.end().isAfter(begin)
+                    && each.end().isBefore(known)
+                    && !marks.contains(each.mark())));
     return undone;
   }
 

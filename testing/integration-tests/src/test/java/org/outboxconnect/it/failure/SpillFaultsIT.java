@@ -106,12 +106,11 @@ class SpillFaultsIT {
 
   private static void spillDuring(WalFlood flood, String stall) throws Exception {
     List<String> outcomes = new ArrayList<>();
-    flood.run(
-        () -> {
-          assertThat(flood.walStatus()).as(stall).isNotEqualTo("lost");
-          outcomes.addAll(
-              SpillCommand.outcomes(SpillCommand.run(PIPELINE, 0, "--above auto --wait 0s")));
-        });
+    flood.run(() -> {
+      assertThat(flood.walStatus()).as(stall).isNotEqualTo("lost");
+      outcomes.addAll(
+          SpillCommand.outcomes(SpillCommand.run(PIPELINE, 0, "--above auto --wait 0s")));
+    });
     assertThat(outcomes).as(stall).containsOnlyOnce(SpillCommand.DROPPED);
     assertThat(flood.walStatus()).as("a slot before Kafka has acknowledged anything").isEmpty();
   }

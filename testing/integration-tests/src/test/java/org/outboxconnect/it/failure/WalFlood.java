@@ -19,7 +19,8 @@ record WalFlood(CdcPipeline pipeline, int limitMegabytes, int totalMegabytes) {
           INSERT INTO ballast SELECT repeat('x', 1900) FROM generate_series(1, 500);
           COMMIT;
         END LOOP;
-      END $$""";
+      END $$\
+      """;
 
   interface Schedule {
     void run() throws Exception;

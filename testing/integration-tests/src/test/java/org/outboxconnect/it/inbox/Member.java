@@ -57,12 +57,11 @@ final class Member implements InboxListener {
 
   private Reading withInbox(InboxConsumer.Builder builder) {
     if (subject.plan().setup().byBatch()) {
-      builder.batchHandler(
-          (connection, messages) -> {
-            for (InboxMessage message : messages) {
-              handle(connection, message);
-            }
-          });
+      builder.batchHandler((connection, messages) -> {
+        for (InboxMessage message : messages) {
+          handle(connection, message);
+        }
+      });
     } else {
       builder.handler(this::handle);
     }

@@ -39,10 +39,9 @@ class PlanTest {
   @Test
   void should_keep_the_order_of_each_key_in_the_first_records() {
     assertThat(PLANS)
-        .allSatisfy(
-            plan ->
-                assertThat(byKey(plan.records().stream().map(Plan.Sent::event)))
-                    .isEqualTo(byKey(plan.events().stream())));
+        .allSatisfy(plan ->
+            assertThat(byKey(plan.records().stream().map(Plan.Sent::event)))
+                .isEqualTo(byKey(plan.events().stream())));
   }
 
   private static Map<String, List<UUID>> byKey(Stream<Event> events) {

@@ -82,11 +82,10 @@ record Subject(String wave, long seed, boolean hasInbox) {
         .deadLetterTopic(deadLetterTopic(wave))
         .keyPolicy(setup.policy())
         .attempts(Plan.ATTEMPTS)
-        .failurePolicy(
-            (message, failure) ->
-                failure instanceof IllegalArgumentException
-                    ? FailureAction.DEAD_LETTER
-                    : FailurePolicy.standard().decide(message, failure))
+        .failurePolicy((message, failure) ->
+            failure instanceof IllegalArgumentException
+                ? FailureAction.DEAD_LETTER
+                : FailurePolicy.standard().decide(message, failure))
         .maxWait(MAX_WAIT)
         .backoff(FIRST_PAUSE, LONGEST_PAUSE);
   }

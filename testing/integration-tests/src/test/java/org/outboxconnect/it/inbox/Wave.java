@@ -131,10 +131,9 @@ final class Wave {
     Map<String, Integer> stops = stack.journal().counts(name, Entry.GATE);
     return areAtTheEnd(
         all().stream()
-            .filter(
-                subject ->
-                    stops.getOrDefault(subject.name(), 0)
-                        <= stopsBefore.getOrDefault(subject.name(), 0))
+            .filter(subject ->
+                stops.getOrDefault(subject.name(), 0)
+                    <= stopsBefore.getOrDefault(subject.name(), 0))
             .toList());
   }
 

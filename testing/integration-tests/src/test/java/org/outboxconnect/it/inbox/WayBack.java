@@ -48,9 +48,8 @@ final class WayBack {
     return DeadLetters.redrive(
         subject
             .redriveBuilder(stack.bootstrapServers(), stack.dataSource())
-            .handler(
-                (connection, message) ->
-                    Journal.apply(connection, subject.name(), message.id(), true)));
+            .handler((connection, message) ->
+                Journal.apply(connection, subject.name(), message.id(), true)));
   }
 
   private static void inParallel(List<Subject> subjects, Action action) throws Exception {
@@ -59,11 +58,10 @@ final class WayBack {
       List<Future<?>> all = new ArrayList<>();
       for (Subject subject : subjects) {
         all.add(
-            threads.submit(
-                () -> {
-                  action.on(subject);
-                  return null;
-                }));
+            threads.submit(() -> {
+              action.on(subject);
+              return null;
+            }));
       }
       for (Future<?> one : all) {
         one.get();

@@ -112,11 +112,10 @@ class AlertTimesIT {
                 .map(worker -> "'" + worker.restUrl() + "'")
                 .collect(Collectors.joining(", ")),
             outboxes.stream()
-                .map(
-                    outbox ->
-                        "{name: %s, server: main%s}"
-                            .formatted(
-                                outbox.name(), outbox.isPolled() ? "" : ", slot: " + outbox.name()))
+                .map(outbox ->
+                    "{name: %s, server: main%s}"
+                        .formatted(
+                            outbox.name(), outbox.isPolled() ? "" : ", slot: " + outbox.name()))
                 .collect(Collectors.joining(", ")));
   }
 
@@ -133,20 +132,18 @@ class AlertTimesIT {
         MODES.stream().filter(each -> connect.ownerOfTask(each.name()).equals(lost)).toList();
     assertThat(moved).isNotEmpty();
     lost.kill();
-    runUntil(
-        () ->
-            moved.stream().allMatch(each -> connect.ownerOfTask(each.name()).equals(leader))
-                && isUpToDate());
+    runUntil(() ->
+        moved.stream().allMatch(each -> connect.ownerOfTask(each.name()).equals(leader))
+            && isUpToDate());
     report("takeover of " + moved.stream().map(WatchedOutbox::name).toList());
 
     runDuring(lost::start);
     for (ConnectWorker worker : connect.workers()) {
       runDuring(worker::stop);
       runDuring(worker::start);
-      runUntil(
-          () ->
-              MODES.stream().allMatch(each -> PIPELINE.rest().status(each.name()).running())
-                  && isUpToDate());
+      runUntil(() ->
+          MODES.stream().allMatch(each -> PIPELINE.rest().status(each.name()).running())
+              && isUpToDate());
     }
     report("rolling restart");
 

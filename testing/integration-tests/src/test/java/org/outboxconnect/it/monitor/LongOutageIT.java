@@ -141,9 +141,8 @@ class LongOutageIT {
     try {
       String metrics = monitor.scrape();
       return SERVERS.stream()
-          .allMatch(
-              name ->
-                  metrics.contains("outbox_monitor_up{server=\"%s\"} %d.0".formatted(name, up)));
+          .allMatch(name ->
+              metrics.contains("outbox_monitor_up{server=\"%s\"} %d.0".formatted(name, up)));
     } catch (IOException notYet) {
       return false;
     }

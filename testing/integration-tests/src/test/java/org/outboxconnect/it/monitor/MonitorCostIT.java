@@ -120,16 +120,15 @@ class MonitorCostIT {
   private static String settings() {
     String servers =
         IntStream.range(0, SERVERS)
-            .mapToObj(
-                number ->
-                    """
-                      - name: server-%d
-                        url: %s
-                        user: watcher
-                        password: watcher
-                        wal-directory-interval: 1d
-                    """
-                        .formatted(number, RUNNING.get(number).jdbcUrl()))
+            .mapToObj(number ->
+                """
+                  - name: server-%d
+                    url: %s
+                    user: watcher
+                    password: watcher
+                    wal-directory-interval: 1d
+                """
+                    .formatted(number, RUNNING.get(number).jdbcUrl()))
             .collect(Collectors.joining());
     return "servers:\n" + servers;
   }

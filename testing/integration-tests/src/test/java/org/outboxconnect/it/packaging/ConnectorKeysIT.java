@@ -98,9 +98,8 @@ class ConnectorKeysIT {
   private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(CONFIGS)) {
       return files
-          .filter(
-              file ->
-                  file.getFileName().toString().matches("outbox-(cdc.*|one-table-debezium)\\.json"))
+          .filter(file ->
+              file.getFileName().toString().matches("outbox-(cdc.*|one-table-debezium)\\.json"))
           .sorted()
           .toList();
     }

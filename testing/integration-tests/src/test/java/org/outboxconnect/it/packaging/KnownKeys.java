@@ -79,12 +79,11 @@ final class KnownKeys {
   private void check(
       String prefix, ConfigDef declared, java.util.function.Predicate<String> framework) {
     Map<String, String> values = new TreeMap<>();
-    config.forEach(
-        (key, value) -> {
-          if (key.startsWith(prefix)) {
-            values.put(key.substring(prefix.length()), value);
-          }
-        });
+    config.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        values.put(key.substring(prefix.length()), value);
+      }
+    });
     values.keySet().removeIf(framework);
     values.keySet().stream()
         .filter(key -> !declared.names().contains(key))

@@ -217,10 +217,8 @@ class EmbeddedFaultsIT {
       List<ConsumerRecord<byte[], byte[]>> records = reader.awaitFirsts(expected);
       Map<String, List<Integer>> firsts =
           records.stream()
-              .map(
-                  record ->
-                      Map.entry(
-                          TopicReader.key(record), Integer.valueOf(TopicReader.value(record))))
+              .map(record ->
+                  Map.entry(TopicReader.key(record), Integer.valueOf(TopicReader.value(record))))
               .distinct()
               .collect(
                   Collectors.groupingBy(

@@ -112,11 +112,10 @@ class PollingPathIT {
       PIPELINE.run(append);
       assertThat(reader.await(3))
           .hasSize(3)
-          .allSatisfy(
-              record -> {
-                assertThat(bytes(record)).isEqualTo(bytes(polled));
-                assertThat(record.partition()).isEqualTo(polled.partition());
-              });
+          .allSatisfy(record -> {
+            assertThat(bytes(record)).isEqualTo(bytes(polled));
+            assertThat(record.partition()).isEqualTo(polled.partition());
+          });
     }
   }
 

@@ -70,7 +70,8 @@ final class OneTableUser extends PageReader {
                   UNION ALL SELECT tableoid, oid FROM pg_namespace UNION ALL SELECT tableoid, oid FROM pg_publication
                   UNION ALL SELECT tableoid, oid FROM pg_proc UNION ALL SELECT tableoid, oid FROM pg_trigger
                   UNION ALL SELECT tableoid, oid FROM pg_authid WHERE NOT rolcanlogin) AS objects (class, oid)
-                WHERE oid >= 16384"""))
+                WHERE oid >= 16384\
+                """))
         .containsExactlyInAnyOrder("table public.outbox", "publication outbox");
   }
 

@@ -142,18 +142,17 @@ abstract class AnySqlDatabaseIT {
     OutboxEvent stored = event("a", "1");
     database.write(stored);
     try (Connection connection = database.begin("")) {
-      assertThatThrownBy(
-              () ->
-                  Inbox.forConsumer("c")
-                      .apply(
-                          connection,
-                          UUID.randomUUID(),
-                          (guarded, id) -> {
-                            TestDatabase.effect(guarded, "before");
-                            assertThat(catchThrowable(() -> writer.append(guarded, stored)))
-                                .isNotNull();
-                            TestDatabase.effect(guarded, "after");
-                          }))
+      assertThatThrownBy(() ->
+              Inbox.forConsumer("c")
+                  .apply(
+                      connection,
+                      UUID.randomUUID(),
+                      (guarded, id) -> {
+                        TestDatabase.effect(guarded, "before");
+                        assertThat(catchThrowable(() -> writer.append(guarded, stored)))
+                            .isNotNull();
+                        TestDatabase.effect(guarded, "after");
+                      }))
           .isInstanceOf(EndedTransactionException.class);
       connection.commit();
     }
@@ -165,33 +164,26 @@ abstract class AnySqlDatabaseIT {
   @Tag("extended")
   void should_refuse_what_needs_postgresql_or_does_not_exist() throws Exception {
     try (Connection connection = database.begin("")) {
-      assertThatThrownBy(
-              () ->
-                  OutboxWriter.builder()
-                      .mode(OutboxMode.WAL_MESSAGE)
-                      .build()
-                      .append(connection, event("a", "1")))
+      assertThatThrownBy(() ->
+              OutboxWriter.builder()
+                  .mode(OutboxMode.WAL_MESSAGE)
+                  .build()
+                  .append(connection, event("a", "1")))
           .hasMessageContaining("needs PostgreSQL");
-      assertThatThrownBy(
-              () ->
-                  OutboxWriter.builder()
-                      .lockAggregates(true)
-                      .build()
-                      .append(connection, event("a", "1")))
+      assertThatThrownBy(() ->
+              OutboxWriter.builder()
+                  .lockAggregates(true)
+                  .build()
+                  .append(connection, event("a", "1")))
           .hasMessageContaining("needs PostgreSQL");
-      assertThatThrownBy(
-              () ->
-                  OutboxWriter.builder()
-                      .table("absent")
-                      .build()
-                      .append(connection, event("a", "1")))
+      assertThatThrownBy(() ->
+              OutboxWriter.builder().table("absent").build().append(connection, event("a", "1")))
           .isInstanceOf(MissingSchemaException.class);
-      assertThatThrownBy(
-              () ->
-                  OutboxWriter.builder()
-                      .table("a; DROP TABLE b")
-                      .build()
-                      .append(connection, event("a", "1")))
+      assertThatThrownBy(() ->
+              OutboxWriter.builder()
+                  .table("a; DROP TABLE b")
+                  .build()
+                  .append(connection, event("a", "1")))
           .hasMessageContaining("not a valid table name");
       assertThatThrownBy(() -> writer.append(connection, event("a", " ".repeat(900_000) + "1")))
           .isInstanceOf(InvalidEventException.class);
@@ -235,12 +227,11 @@ abstract class AnySqlDatabaseIT {
       assertThat(inbox.record(first, id)).isEqualTo(InboxOutcome.FIRST_TIME);
       for (int i = 0; i < 2; i++) {
         others.add(
-            threads.submit(
-                () ->
-                    inbox.apply(
-                        database.pool,
-                        id,
-                        (connection, same) -> TestDatabase.effect(connection, "applied"))));
+            threads.submit(() ->
+                inbox.apply(
+                    database.pool,
+                    id,
+                    (connection, same) -> TestDatabase.effect(connection, "applied"))));
       }
       awaitBlocked(2);
       first.rollback();
@@ -269,10 +260,8 @@ abstract class AnySqlDatabaseIT {
     database.run(
         "DROP TABLE inbox",
         "CREATE TABLE inbox (consumer VARCHAR(200), message_id VARCHAR(36))" + tableOptions());
-    assertThatThrownBy(
-            () ->
-                Inbox.forConsumer("c")
-                    .apply(database.pool, UUID.randomUUID(), (connection, id) -> {}))
+    assertThatThrownBy(() ->
+            Inbox.forConsumer("c").apply(database.pool, UUID.randomUUID(), (connection, id) -> {}))
         .hasMessageContaining("does not detect exactly the duplicates");
   }
 
@@ -284,16 +273,14 @@ abstract class AnySqlDatabaseIT {
     database.run(
         "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', '%s', 'a', 'Happened', '{\"b\":1.10}')"
             .formatted(UUID.randomUUID(), type));
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('42', 'a', 'a', 'A', '1')"))
+    assertThatThrownBy(() ->
+            database.run(
+                "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('42', 'a', 'a', 'A', '1')"))
         .hasMessageFindingMatch("(?i)id_is_uuid");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('z%s', 'a', 'a', 'A', '1')"
-                        .formatted(UUID.randomUUID().toString().substring(1))))
+    assertThatThrownBy(() ->
+            database.run(
+                "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('z%s', 'a', 'a', 'A', '1')"
+                    .formatted(UUID.randomUUID().toString().substring(1))))
         .hasMessageFindingMatch("(?i)id_is_uuid|unhex");
     try (OutboxRelay relay = database.relay().start();
         TopicReader reader = reader()) {
@@ -364,16 +351,15 @@ abstract class AnySqlDatabaseIT {
             database.relay().listener(listener).setting("payload.max.bytes", "4096").start();
         TopicReader reader = reader()) {
       Future<Integer> written =
-          threads.submit(
-              () -> {
-                int count = 0;
-                while (!isUpgraded.get()) {
-                  count++;
-                  database.write(event("held", "" + count), event("a", "" + count));
-                  published.acquire();
-                }
-                return count;
-              });
+          threads.submit(() -> {
+            int count = 0;
+            while (!isUpgraded.get()) {
+              count++;
+              database.write(event("held", "" + count), event("a", "" + count));
+              published.acquire();
+            }
+            return count;
+          });
       reader.awaitKey("a");
       assertThat(SqlMigrator.migrateOutbox(database.pool, "outbox")).isEqualTo(2);
       Wait.require(
@@ -398,9 +384,8 @@ abstract class AnySqlDatabaseIT {
 
   static Map<String, List<Integer>> firstDeliveries(List<ConsumerRecord<byte[], byte[]>> records) {
     return records.stream()
-        .map(
-            record ->
-                Map.entry(TopicReader.key(record), Integer.valueOf(TopicReader.value(record))))
+        .map(record ->
+            Map.entry(TopicReader.key(record), Integer.valueOf(TopicReader.value(record))))
         .distinct()
         .collect(
             Collectors.groupingBy(
@@ -486,13 +471,12 @@ abstract class AnySqlDatabaseIT {
         consumer()
             .parallelKeys(2)
             .attempts(1)
-            .handler(
-                (connection, message) -> {
-                  if (message.value().contains("b1")) {
-                    throw new InternalError();
-                  }
-                  TestDatabase.effect(connection, "a1");
-                });
+            .handler((connection, message) -> {
+              if (message.value().contains("b1")) {
+                throw new InternalError();
+              }
+              TestDatabase.effect(connection, "a1");
+            });
     for (int crash = 0; crash < 3; crash++) {
       assertThatThrownBy(dying.build()::run).hasRootCauseInstanceOf(InternalError.class);
     }
@@ -532,16 +516,15 @@ abstract class AnySqlDatabaseIT {
                     calls.add(firstTime);
                   }
                 })
-            .handler(
-                (connection, message) -> {
-                  TestDatabase.effect(connection, message.value());
-                  if (message.value().equals("b")) {
-                    Wait.require(
-                        "the end of the transaction's time",
-                        Duration.ofMinutes(1),
-                        () -> running.get().state().handlerTime().toMillis() > 200);
-                  }
-                });
+            .handler((connection, message) -> {
+              TestDatabase.effect(connection, message.value());
+              if (message.value().equals("b")) {
+                Wait.require(
+                    "the end of the transaction's time",
+                    Duration.ofMinutes(1),
+                    () -> running.get().state().handlerTime().toMillis() > 200);
+              }
+            });
     running.set(builder.build());
     try (AutoCloseable consumer = start(running.get())) {
       awaitSettled(5, 1);
@@ -624,11 +607,10 @@ abstract class AnySqlDatabaseIT {
         consumer()
             .attempts(1)
             .timeout(Duration.ofSeconds(1))
-            .handler(
-                (connection, message) ->
-                    TestDatabase.run(
-                        connection,
-                        "SELECT SUM(a.n + b.n + c.n + d.n + e.n + f.n) FROM digit a, digit b, digit c, digit d, digit e, digit f"));
+            .handler((connection, message) ->
+                TestDatabase.run(
+                    connection,
+                    "SELECT SUM(a.n + b.n + c.n + d.n + e.n + f.n) FROM digit a, digit b, digit c, digit d, digit e, digit f"));
     try (AutoCloseable consumer = start(slow)) {
       awaitSettled(0, 1);
     }
@@ -708,14 +690,13 @@ abstract class AnySqlDatabaseIT {
         .dataSource(database.pool)
         .attempts(2)
         .backoff(Duration.ofMillis(5), Duration.ofMillis(50))
-        .handler(
-            (connection, message) -> {
-              String text = message.value().replace("\"", "");
-              TestDatabase.effect(connection, text);
-              if (poison.contains(text)) {
-                throw new IllegalStateException("poison");
-              }
-            });
+        .handler((connection, message) -> {
+          String text = message.value().replace("\"", "");
+          TestDatabase.effect(connection, text);
+          if (poison.contains(text)) {
+            throw new IllegalStateException("poison");
+          }
+        });
   }
 
   private AutoCloseable startConsumer() {

@@ -88,29 +88,25 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
           rival,
           "INSERT INTO effect VALUES (0, '')" + ", (0, '')".repeat(200),
           "DELETE FROM locked WHERE id = 2");
-      assertThatThrownBy(
-              () ->
-                  Inbox.forConsumer("c")
-                      .apply(
-                          connection,
-                          UUID.randomUUID(),
-                          (guarded, id) -> {
-                            TestDatabase.run(guarded, "DELETE FROM locked WHERE id = 1");
-                            Future<?> waiting =
-                                threads.submit(
-                                    () -> {
-                                      TestDatabase.run(rival, "DELETE FROM locked WHERE id = 1");
-                                      return null;
-                                    });
-                            awaitBlocked(1);
-                            assertThatThrownBy(
-                                    () ->
-                                        TestDatabase.run(
-                                            guarded, "DELETE FROM locked WHERE id = 2"))
-                                .hasMessageContaining("Deadlock");
-                            waiting.get();
-                            writer.append(guarded, event("a", "1"));
-                          }))
+      assertThatThrownBy(() ->
+              Inbox.forConsumer("c")
+                  .apply(
+                      connection,
+                      UUID.randomUUID(),
+                      (guarded, id) -> {
+                        TestDatabase.run(guarded, "DELETE FROM locked WHERE id = 1");
+                        Future<?> waiting =
+                            threads.submit(() -> {
+                              TestDatabase.run(rival, "DELETE FROM locked WHERE id = 1");
+                              return null;
+                            });
+                        awaitBlocked(1);
+                        assertThatThrownBy(
+                                () -> TestDatabase.run(guarded, "DELETE FROM locked WHERE id = 2"))
+                            .hasMessageContaining("Deadlock");
+                        waiting.get();
+                        writer.append(guarded, event("a", "1"));
+                      }))
           .isInstanceOf(EndedTransactionException.class);
       connection.commit();
     }
@@ -129,14 +125,13 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
 
     DeadLetters.redrive(
         consumer()
-            .handler(
-                (connection, message) -> {
-                  database.run("INSERT INTO effect VALUES (1, 'concurrent')");
-                  try (Statement statement = connection.createStatement();
-                      ResultSet rows = statement.executeQuery("SELECT what FROM effect")) {
-                    TestDatabase.effect(connection, "seen " + rows.next());
-                  }
-                }));
+            .handler((connection, message) -> {
+              database.run("INSERT INTO effect VALUES (1, 'concurrent')");
+              try (Statement statement = connection.createStatement();
+                  ResultSet rows = statement.executeQuery("SELECT what FROM effect")) {
+                TestDatabase.effect(connection, "seen " + rows.next());
+              }
+            }));
 
     assertThat(database.effects()).contains("seen true");
   }
@@ -151,11 +146,10 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
         start(
             consumer()
                 .transactionPer(TransactionPer.BATCH)
-                .handler(
-                    (connection, message) -> {
-                      TestDatabase.run(connection, "CREATE TABLE IF NOT EXISTS scratch (n INT)");
-                      TestDatabase.effect(connection, message.key());
-                    }))) {
+                .handler((connection, message) -> {
+                  TestDatabase.run(connection, "CREATE TABLE IF NOT EXISTS scratch (n INT)");
+                  TestDatabase.effect(connection, message.key());
+                }))) {
       awaitSettled(1, 2);
     }
 
@@ -182,16 +176,14 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
     database.write(stored);
 
     try (JtaDatabase jta = new JtaDatabase(database.url(), isXa)) {
-      assertThatThrownBy(
-              () ->
-                  jta.run(
-                      connection -> {
-                        TestDatabase.effect(connection, "changed");
-                        assertThatThrownBy(() -> writer.append(connection, stored))
-                            .isInstanceOf(DuplicateEventException.class)
-                            .hasMessageContaining("the transaction cannot commit");
-                        return true;
-                      }))
+      assertThatThrownBy(() ->
+              jta.run(connection -> {
+                TestDatabase.effect(connection, "changed");
+                assertThatThrownBy(() -> writer.append(connection, stored))
+                    .isInstanceOf(DuplicateEventException.class)
+                    .hasMessageContaining("the transaction cannot commit");
+                return true;
+              }))
           .isInstanceOf(Exception.class);
       jta.run(connection -> connection.isValid(5));
     }
@@ -347,11 +339,9 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
     }
     assertThat(database.texts("SELECT created_at FROM outbox"))
         .hasSize(2)
-        .allSatisfy(
-            micros ->
-                assertThat(
-                        Duration.between(Sql.instant(Long.parseLong(micros)), Instant.now()).abs())
-                    .isLessThan(Duration.ofMinutes(3)));
+        .allSatisfy(micros ->
+            assertThat(Duration.between(Sql.instant(Long.parseLong(micros)), Instant.now()).abs())
+                .isLessThan(Duration.ofMinutes(3)));
     assertThat(database.admin.outbox("outbox").status().maxEventAge())
         .isPositive()
         .isLessThan(Duration.ofMinutes(3));
@@ -371,11 +361,9 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
     assertThatThrownBy(builder::start).hasMessageContaining("grant the privileges");
     database.run("GRANT SELECT, UPDATE ON outbox TO " + user);
     Stream.of("parked", "relay", "bucket", "state")
-        .forEach(
-            table ->
-                database.run(
-                    "GRANT SELECT, INSERT, UPDATE, DELETE ON outbox_%s TO %s"
-                        .formatted(table, user)));
+        .forEach(table ->
+            database.run(
+                "GRANT SELECT, INSERT, UPDATE, DELETE ON outbox_%s TO %s".formatted(table, user)));
     try (OutboxRelay relay = builder.start()) {
       Wait.require(
           "the mark",

@@ -96,9 +96,8 @@ class MySqlSoakIT {
             .kafka(Map.of("bootstrap.servers", broker.bootstrapServers(), "group.id", "soak"))
             .topics("account.events")
             .dataSource(database.pool)
-            .handler(
-                (connection, message) ->
-                    TestDatabase.effect(connection, message.key() + " " + message.value()))
+            .handler((connection, message) ->
+                TestDatabase.effect(connection, message.key() + " " + message.value()))
             .build()) {
       Future<?> consuming = threads.submit(consumer::run);
       Map<Fault, Integer> injected = new TreeMap<>();
@@ -187,10 +186,9 @@ class MySqlSoakIT {
                       row -> "KILL " + row.getLong(1),
                       database.name);
           assertThat(statements).isNotEmpty();
-          statements.forEach(
-              statement -> {
-                var unused = catchThrowable(() -> sql.update(statement));
-              });
+          statements.forEach(statement -> {
+            var unused = catchThrowable(() -> sql.update(statement));
+          });
         }
       }
       case KILL_BROKER -> {

@@ -35,12 +35,11 @@ final class PlainService {
             .kafka(Map.of("bootstrap.servers", servers, "group.id", type))
             .topics(type + ".events")
             .dataSource(database)
-            .handler(
-                (connection, message) -> {
-                  try (Statement statement = connection.createStatement()) {
-                    statement.execute("INSERT INTO shipments DEFAULT VALUES");
-                  }
-                })
+            .handler((connection, message) -> {
+              try (Statement statement = connection.createStatement()) {
+                statement.execute("INSERT INTO shipments DEFAULT VALUES");
+              }
+            })
             .build();
     serve(database, type);
     new Thread(consumer::run, "consumer").start();

@@ -94,19 +94,18 @@ public abstract class StoreContract {
   final void should_keep_order_under_concurrent_writers_while_relays_come_and_go()
       throws Exception {
     Relay first = startRelay();
-    writers.whileWriting(
-        () -> {
-          startRelay();
-          await(
-              "two owners",
-              () -> {
-                writers.hurry();
-                return outbox.status().owners() >= 2;
-              });
-          awaitMoreRecords();
-          first.close();
-          awaitMoreRecords();
-        });
+    writers.whileWriting(() -> {
+      startRelay();
+      await(
+          "two owners",
+          () -> {
+            writers.hurry();
+            return outbox.status().owners() >= 2;
+          });
+      awaitMoreRecords();
+      first.close();
+      awaitMoreRecords();
+    });
 
     assertDelivered();
   }
@@ -129,13 +128,12 @@ public abstract class StoreContract {
   @Test
   final void should_keep_order_when_ownership_is_lost_under_load() throws Exception {
     startRelay();
-    writers.whileWriting(
-        () -> {
-          for (int loss = 0; loss < 2; loss++) {
-            awaitMoreRecords();
-            await("an owner to lose its buckets", () -> outbox.revokeOwnership() > 0);
-          }
-        });
+    writers.whileWriting(() -> {
+      for (int loss = 0; loss < 2; loss++) {
+        awaitMoreRecords();
+        await("an owner to lose its buckets", () -> outbox.revokeOwnership() > 0);
+      }
+    });
 
     assertDelivered();
   }
@@ -143,16 +141,15 @@ public abstract class StoreContract {
   @Test
   final void should_replace_a_frozen_owner_and_keep_order_when_it_resumes() throws Exception {
     Relay frozen = startRelay("session.timeout.ms", "3000");
-    writers.whileWriting(
-        () -> {
-          await("all buckets to be owned", () -> outbox.status().ownedBuckets() == BUCKETS);
-          awaitMoreRecords();
-          try (AutoCloseable freeze = frozen.freeze()) {
-            startRelay();
-            awaitMoreRecords();
-          }
-          awaitMoreRecords();
-        });
+    writers.whileWriting(() -> {
+      await("all buckets to be owned", () -> outbox.status().ownedBuckets() == BUCKETS);
+      awaitMoreRecords();
+      try (AutoCloseable freeze = frozen.freeze()) {
+        startRelay();
+        awaitMoreRecords();
+      }
+      awaitMoreRecords();
+    });
 
     assertDelivered();
   }

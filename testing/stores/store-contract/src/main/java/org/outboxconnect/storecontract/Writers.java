@@ -82,14 +82,13 @@ final class Writers {
     for (int seed = 0; seed < 3; seed++) {
       Random random = new Random(seed);
       writers.add(
-          threads.submit(
-              () -> {
-                while (!done.await(10, TimeUnit.MILLISECONDS)) {
-                  var unused = hurried.tryAcquire(30_000 / burst, TimeUnit.MILLISECONDS);
-                  write(json("aggregate-" + random.nextInt(40), "{}"));
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            while (!done.await(10, TimeUnit.MILLISECONDS)) {
+              var unused = hurried.tryAcquire(30_000 / burst, TimeUnit.MILLISECONDS);
+              write(json("aggregate-" + random.nextInt(40), "{}"));
+            }
+            return null;
+          }));
     }
     try {
       steps.run();

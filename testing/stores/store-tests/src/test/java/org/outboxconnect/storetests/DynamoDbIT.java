@@ -86,11 +86,10 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
         TransactWriteItemsRequest.builder()
             .transactItems(
                 TransactWriteItem.builder()
-                    .put(
-                        put ->
-                            put.tableName(store.name)
-                                .item(Map.of("entry", fromS("x")))
-                                .conditionExpression("attribute_not_exists(entry)"))
+                    .put(put ->
+                        put.tableName(store.name)
+                            .item(Map.of("entry", fromS("x")))
+                            .conditionExpression("attribute_not_exists(entry)"))
                     .build())
             .build();
     DynamoDbInbox inbox =
@@ -206,14 +205,14 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
     Files.writeString(
         home.resolve(".aws/config"),
         """
-     [default]
-     sso_session = a
-     sso_account_id = 1
-     sso_role_name = relay
-     [sso-session a]
-     sso_region = eu-west-1
-     sso_start_url = http://127.0.0.1/start
-     """);
+        [default]
+        sso_session = a
+        sso_account_id = 1
+        sso_role_name = relay
+        [sso-session a]
+        sso_region = eu-west-1
+        sso_start_url = http://127.0.0.1/start
+        """);
     HttpServer portal =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1);
     portal.createContext(
@@ -225,7 +224,8 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
                 .getResponseBody()
                 .write(
                     """
-       {"roleCredentials": {"accessKeyId": "dummy", "secretAccessKey": "dummy", "sessionToken": "dummy", "expiration": 4102444800000}}"""
+                    {"roleCredentials": {"accessKeyId": "dummy", "secretAccessKey": "dummy", "sessionToken": "dummy", "expiration": 4102444800000}}\
+                    """
                         .getBytes(StandardCharsets.UTF_8));
           }
         });
@@ -247,7 +247,8 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
       Files.writeString(
           cache.resolve("86f7e437faa5a7fce15d1ddcb9eaeaea377667b8.json"),
           """
-      {"accessToken": "dummy", "expiresAt": "2100-01-01T00:00:00Z"}""");
+          {"accessToken": "dummy", "expiresAt": "2100-01-01T00:00:00Z"}\
+          """);
       assertThat(tools.outboxctl(1, "status", environment)).contains("no relay is polling");
     } finally {
       portal.stop(0);

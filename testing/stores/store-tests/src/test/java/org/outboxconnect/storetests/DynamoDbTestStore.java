@@ -121,9 +121,8 @@ final class DynamoDbTestStore extends TestStore {
         name + ".inbox",
         key ->
             TransactWriteItem.builder()
-                .put(
-                    put ->
-                        put.tableName(name).item(Map.of("entry", fromS(key + UUID.randomUUID()))))
+                .put(put ->
+                    put.tableName(name).item(Map.of("entry", fromS(key + UUID.randomUUID()))))
                 .build());
   }
 

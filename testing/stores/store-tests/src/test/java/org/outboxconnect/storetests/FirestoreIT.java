@@ -24,11 +24,10 @@ class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
   /** The emulator checks no privileges, but rejects a listener on a reserved name. */
   @Test
   void should_end_the_feed_when_its_listener_fails() {
-    assertThatThrownBy(
-            () ->
-                new FirestoreStore(store.firestore, TestStore.PATIENCE)
-                    .outbox("__reserved__")
-                    .watch(() -> {}))
+    assertThatThrownBy(() ->
+            new FirestoreStore(store.firestore, TestStore.PATIENCE)
+                .outbox("__reserved__")
+                .watch(() -> {}))
         .hasMessageContaining("Listen stream");
   }
 
@@ -37,17 +36,15 @@ class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
     store.install();
     DocumentReference order = store.firestore.document("orders/1");
 
-    assertThatThrownBy(
-            () ->
-                store
-                    .firestore
-                    .runTransaction(
-                        transaction -> {
-                          transaction.set(order, Map.<String, Object>of("total", 1));
-                          store.writer.append(transaction, received.event("a"));
-                          return true;
-                        })
-                    .get())
+    assertThatThrownBy(() ->
+            store
+                .firestore
+                .runTransaction(transaction -> {
+                  transaction.set(order, Map.<String, Object>of("total", 1));
+                  store.writer.append(transaction, received.event("a"));
+                  return true;
+                })
+                .get())
         .hasMessageContaining("read first, then append");
     assertThat(Calls.await(order.get()).exists()).isFalse();
   }

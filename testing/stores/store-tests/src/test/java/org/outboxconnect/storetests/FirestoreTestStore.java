@@ -101,12 +101,11 @@ final class FirestoreTestStore extends TestStore {
   public void write(List<OutboxEvent> events) {
     AtomicInteger attempts = new AtomicInteger();
     try {
-      run(
-          transaction -> {
-            attempts.incrementAndGet();
-            writer.appendAll(transaction, events);
-            return true;
-          });
+      run(transaction -> {
+        attempts.incrementAndGet();
+        writer.appendAll(transaction, events);
+        return true;
+      });
     } catch (FirestoreException failure) {
       if (attempts.get() == 1 || !(failure.getCause() instanceof AlreadyExistsException)) {
         throw failure;
@@ -116,10 +115,9 @@ final class FirestoreTestStore extends TestStore {
 
   @Override
   InboxOutcome consume(String consumer, UUID id, OutboxEvent effect) {
-    return run(
-        transaction ->
-            FirestoreInbox.of(firestore, consumer, TestStore.INBOX_RETENTION)
-                .apply(transaction, id, () -> writer.append(transaction, effect)));
+    return run(transaction ->
+        FirestoreInbox.of(firestore, consumer, TestStore.INBOX_RETENTION)
+            .apply(transaction, id, () -> writer.append(transaction, effect)));
   }
 
   @Override

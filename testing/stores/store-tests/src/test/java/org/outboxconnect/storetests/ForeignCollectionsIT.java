@@ -146,11 +146,10 @@ class ForeignCollectionsIT {
     }
 
     private void expireInbox(String attribute) {
-      client.updateTimeToLive(
-          request ->
-              request
-                  .tableName(table("inbox"))
-                  .timeToLiveSpecification(ttl -> ttl.enabled(true).attributeName(attribute)));
+      client.updateTimeToLive(request ->
+          request
+              .tableName(table("inbox"))
+              .timeToLiveSpecification(ttl -> ttl.enabled(true).attributeName(attribute)));
     }
 
     private void createWithItem(String name, String key) {
@@ -165,26 +164,23 @@ class ForeignCollectionsIT {
     private void create(String name, List<String> key) {
       List<AttributeDefinition> attributes =
           key.stream()
-              .map(
-                  each ->
-                      AttributeDefinition.builder().attributeName(each).attributeType("S").build())
+              .map(each ->
+                  AttributeDefinition.builder().attributeName(each).attributeType("S").build())
               .toList();
       List<KeySchemaElement> schema =
           key.stream()
-              .map(
-                  each ->
-                      KeySchemaElement.builder()
-                          .attributeName(each)
-                          .keyType(each.equals(key.get(0)) ? "HASH" : "RANGE")
-                          .build())
+              .map(each ->
+                  KeySchemaElement.builder()
+                      .attributeName(each)
+                      .keyType(each.equals(key.get(0)) ? "HASH" : "RANGE")
+                      .build())
               .toList();
-      client.createTable(
-          request ->
-              request
-                  .tableName(table(name))
-                  .billingMode(BillingMode.PAY_PER_REQUEST)
-                  .attributeDefinitions(attributes)
-                  .keySchema(schema));
+      client.createTable(request ->
+          request
+              .tableName(table(name))
+              .billingMode(BillingMode.PAY_PER_REQUEST)
+              .attributeDefinitions(attributes)
+              .keySchema(schema));
     }
 
     private String table(String name) {

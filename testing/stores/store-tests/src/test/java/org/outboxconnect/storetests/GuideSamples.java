@@ -68,12 +68,11 @@ final class GuideSamples {
     MongoOutbox outbox = MongoOutbox.of(client, "shop");
     OutboxEvent event = OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}");
     try (ClientSession session = client.startSession()) {
-      session.withTransaction(
-          () -> {
-            orders.insertOne(session, new Document("_id", "o-42"));
-            outbox.append(session, event);
-            return null;
-          });
+      session.withTransaction(() -> {
+        orders.insertOne(session, new Document("_id", "o-42"));
+        outbox.append(session, event);
+        return null;
+      });
     }
     // sample: end
   }
@@ -109,13 +108,12 @@ final class GuideSamples {
     MessageListener<String, byte[]> listener =
         record -> {
           try (ClientSession session = client.startSession()) {
-            session.withTransaction(
-                () -> {
-                  if (inbox.record(session, eventId(record)) == InboxOutcome.FIRST_TIME) {
-                    shipments.insertOne(session, new Document("order", record.key()));
-                  }
-                  return null;
-                });
+            session.withTransaction(() -> {
+              if (inbox.record(session, eventId(record)) == InboxOutcome.FIRST_TIME) {
+                shipments.insertOne(session, new Document("order", record.key()));
+              }
+              return null;
+            });
           }
         };
     // sample: end

@@ -247,11 +247,10 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
         .getCollection("outbox")
         .insertMany(
             IntStream.range(0, 12_000)
-                .mapToObj(
-                    number ->
-                        new Document(item("new-" + number, 1, 0, "{}"))
-                            .append("_id", UUID.randomUUID().toString())
-                            .append("created_at", Instant.now()))
+                .mapToObj(number ->
+                    new Document(item("new-" + number, 1, 0, "{}"))
+                        .append("_id", UUID.randomUUID().toString())
+                        .append("created_at", Instant.now()))
                 .toList());
     Map<String, Object> old = item("a", 500, 3, "{}");
     old.put("created_at", Instant.now().minusSeconds(3_600));

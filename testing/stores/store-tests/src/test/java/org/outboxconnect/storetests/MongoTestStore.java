@@ -62,11 +62,10 @@ final class MongoTestStore extends TestStore {
 
   static void write(MongoClient client, MongoOutbox writer, List<OutboxEvent> events) {
     try (ClientSession session = client.startSession()) {
-      session.withTransaction(
-          () -> {
-            writer.appendAll(session, events);
-            return true;
-          });
+      session.withTransaction(() -> {
+        writer.appendAll(session, events);
+        return true;
+      });
     }
   }
 
@@ -78,20 +77,15 @@ final class MongoTestStore extends TestStore {
   @Override
   InboxOutcome consume(String consumer, UUID id, OutboxEvent effect) {
     try (ClientSession session = CLIENT.startSession()) {
-      return session.withTransaction(
-          () -> {
-            InboxOutcome outcome =
-                MongoInbox.of(CLIENT, name, consumer, TestStore.INBOX_RETENTION)
-                    .record(session, id);
-            if (outcome == InboxOutcome.FIRST_TIME) {
-              writer.append(session, effect);
-            }
-            database
-                .getCollection("outbox")
-                .find(session)
-                .first(); // the transaction is still usable
-            return outcome;
-          });
+      return session.withTransaction(() -> {
+        InboxOutcome outcome =
+            MongoInbox.of(CLIENT, name, consumer, TestStore.INBOX_RETENTION).record(session, id);
+        if (outcome == InboxOutcome.FIRST_TIME) {
+          writer.append(session, effect);
+        }
+        database.getCollection("outbox").find(session).first(); // the transaction is still usable
+        return outcome;
+      });
     }
   }
 

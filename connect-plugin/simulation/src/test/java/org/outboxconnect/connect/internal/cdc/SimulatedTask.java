@@ -50,13 +50,12 @@ public final class SimulatedTask {
   /** Reads records, and fails at the last moment before the gate would have them. */
   public void pollAndFail(Supplier<RuntimeException> failure) throws InterruptedException {
     if (delivery.gate().awaitOpen(0) && delivery.gate().isEmpty()) {
-      relay.fillGate(
-          records -> {
-            if (records.isEmpty()) {
-              return records;
-            }
-            throw failure.get();
-          });
+      relay.fillGate(records -> {
+        if (records.isEmpty()) {
+          return records;
+        }
+        throw failure.get();
+      });
     }
   }
 

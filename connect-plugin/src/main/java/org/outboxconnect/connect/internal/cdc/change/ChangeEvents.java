@@ -75,9 +75,8 @@ public final class ChangeEvents {
   public Table table(
       String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
     Map<String, Schema> schemas = new LinkedHashMap<>();
-    types.forEach(
-        (column, type) ->
-            schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
+    types.forEach((column, type) ->
+        schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
     return table(schema, name, List.copyOf(types.values()), schemas);
   }
 

@@ -217,12 +217,11 @@ public final class CdcConfig {
     Map<String, String> settings = new HashMap<>(given);
     parsed
         .values()
-        .forEach(
-            (key, value) -> {
-              if (value != null && !key.equals(PASSWORD) && !key.equals(USER)) {
-                settings.put(key, value.toString());
-              }
-            });
+        .forEach((key, value) -> {
+          if (value != null && !key.equals(PASSWORD) && !key.equals(USER)) {
+            settings.put(key, value.toString());
+          }
+        });
     OwnedSettings.apply(settings);
     return settings;
   }

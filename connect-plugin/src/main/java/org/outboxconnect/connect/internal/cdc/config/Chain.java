@@ -79,13 +79,12 @@ public final class Chain {
     connector
         .parkingObstacle()
         .filter(obstacle -> connector.parks())
-        .ifPresent(
-            obstacle ->
-                problems.add(
-                    new Problem(
-                        connector.ruleKey("on.violation"),
-                        "park cannot work, because " + obstacle,
-                        "change that, or use fail or quarantine")));
+        .ifPresent(obstacle ->
+            problems.add(
+                new Problem(
+                    connector.ruleKey("on.violation"),
+                    "park cannot work, because " + obstacle,
+                    "change that, or use fail or quarantine")));
     return problems;
   }
 

@@ -107,25 +107,23 @@ public final class OwnedSettings {
    */
   public static List<Problem> problems(Map<String, String> settings) {
     List<Problem> problems = new ArrayList<>();
-    settings.forEach(
-        (key, value) -> {
-          if (key.equals("errors.tolerance") && !value.strip().equalsIgnoreCase("none")) {
-            problems.add(
-                new Problem(
-                    key,
-                    "Connect would drop every event that an SMT, a converter or Kafka rejects",
-                    "remove it; the guard's on.violation=park or quarantine gets past invalid events"));
-          } else if (key.equals("producer.override.acks") && !value.strip().matches("(?i)all|-1")) {
-            problems.add(
-                new Problem(key, "a broker failure would lose confirmed events", "remove it"));
-          } else if (ALTERS_COLUMNS.matcher(key).matches() && !value.isBlank()) {
-            problems.add(
-                new Problem(
-                    key,
-                    "it removes or alters columns of events",
-                    "remove it; the publication's column list selects columns"));
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (key.equals("errors.tolerance") && !value.strip().equalsIgnoreCase("none")) {
+        problems.add(
+            new Problem(
+                key,
+                "Connect would drop every event that an SMT, a converter or Kafka rejects",
+                "remove it; the guard's on.violation=park or quarantine gets past invalid events"));
+      } else if (key.equals("producer.override.acks") && !value.strip().matches("(?i)all|-1")) {
+        problems.add(new Problem(key, "a broker failure would lose confirmed events", "remove it"));
+      } else if (ALTERS_COLUMNS.matcher(key).matches() && !value.isBlank()) {
+        problems.add(
+            new Problem(
+                key,
+                "it removes or alters columns of events",
+                "remove it; the publication's column list selects columns"));
+      }
+    });
     if (new ConnectorModel(settings).isOneTable()) {
       problems.addAll(needingFullInstallation(new ConnectorModel(settings)));
     }

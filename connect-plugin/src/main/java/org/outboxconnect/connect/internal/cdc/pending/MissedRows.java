@@ -143,10 +143,9 @@ final class MissedRows {
     Map<String, Long> lowest = new HashMap<>();
     expected.forEach((key, row) -> lowest.merge(row.aggregatePrefix, key.position(), Math::min));
     return events.stream()
-        .anyMatch(
-            event ->
-                lowest.getOrDefault(prefixOf(event.aggregateId()), Long.MAX_VALUE)
-                    < requireNonNull(event.rowKey()).position());
+        .anyMatch(event ->
+            lowest.getOrDefault(prefixOf(event.aggregateId()), Long.MAX_VALUE)
+                < requireNonNull(event.rowKey()).position());
   }
 
   private static String prefixOf(String id) {

@@ -172,11 +172,10 @@ public final class TableThenSlot implements Records {
     List<CdcEvent> delivered =
         batch.delivered().stream().filter(event -> !isUpToBaseline(event)).toList();
     unsettled.addAcknowledged(delivered);
-    missed.forEach(
-        (name, rows) -> {
-          rows.arrived(keysOf(eventsOf(name, delivered)));
-          rows.arrived(keysOf(eventsOf(name, changes)));
-        });
+    missed.forEach((name, rows) -> {
+      rows.arrived(keysOf(eventsOf(name, delivered)));
+      rows.arrived(keysOf(eventsOf(name, changes)));
+    });
   }
 
   /**
@@ -191,15 +190,14 @@ public final class TableThenSlot implements Records {
     if (checkedPublication != null && checkedPublication == version) {
       return true;
     }
-    return store.runUnlessLocked(
-        () -> {
-          // The registration finds the outboxes of a schema that has just joined the publication.
-          if (store.register().streamFault() != null
-              || !store.pendingRows().baselines(true).equals(baselines)) {
-            throw new RetriableException("The publication or the slot has changed");
-          }
-          checkedPublication = version;
-        });
+    return store.runUnlessLocked(() -> {
+      // The registration finds the outboxes of a schema that has just joined the publication.
+      if (store.register().streamFault() != null
+          || !store.pendingRows().baselines(true).equals(baselines)) {
+        throw new RetriableException("The publication or the slot has changed");
+      }
+      checkedPublication = version;
+    });
   }
 
   /**

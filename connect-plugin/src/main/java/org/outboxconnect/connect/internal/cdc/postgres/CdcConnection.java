@@ -236,15 +236,14 @@ public final class CdcConnection implements AutoCloseable {
   <A, B> Both<A, B> queryBoth(
       String sql, RowMapper<A> first, RowMapper<B> second, Object... parameters)
       throws SQLException {
-    return inTurn(
-        () -> {
-          try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
-            statement.execute();
-            List<A> firstRows = Queries.map(statement.getResultSet(), first);
-            statement.getMoreResults();
-            return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
-          }
-        });
+    return inTurn(() -> {
+      try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
+        statement.execute();
+        List<A> firstRows = Queries.map(statement.getResultSet(), first);
+        statement.getMoreResults();
+        return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
+      }
+    });
   }
 
   void run(String sql, Object... parameters) throws SQLException {

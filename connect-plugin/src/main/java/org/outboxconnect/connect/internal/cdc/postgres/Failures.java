@@ -27,10 +27,9 @@ public final class Failures {
   public static boolean isTransient(Throwable failure) {
     return sqlCause(failure)
         .map(Jdbc::isTransient)
-        .orElseGet(
-            () ->
-                Causes.of(failure)
-                    .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
+        .orElseGet(() ->
+            Causes.of(failure)
+                .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
   }
 
   /**

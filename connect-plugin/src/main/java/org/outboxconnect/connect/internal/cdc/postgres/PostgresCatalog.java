@@ -97,10 +97,8 @@ final class PostgresCatalog implements Catalog {
   @Override
   public boolean mayBeOutbox(String schema, String table, List<String> columns)
       throws SQLException {
-    return database.inTurn(
-        () ->
-            OutboxChanges.mayBeOutbox(
-                database.jdbc(), config.publication(), schema, table, columns));
+    return database.inTurn(() ->
+        OutboxChanges.mayBeOutbox(database.jdbc(), config.publication(), schema, table, columns));
   }
 
   /**

@@ -75,11 +75,10 @@ public final class PostgresCdcStore implements CdcStore {
   @Override
   public boolean runUnlessLocked(PeriodicWork work) throws SQLException {
     return database
-        .unlessLocked(
-            () -> {
-              work.run();
-              return true;
-            })
+        .unlessLocked(() -> {
+          work.run();
+          return true;
+        })
         .isPresent();
   }
 

@@ -125,16 +125,15 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
   @Override
   public void sort(Baseline baseline) throws SQLException {
     // It reads all held events of the outbox, which can take longer than the usual timeout.
-    database.whileDecoding(
-        () ->
-            database.query(
-                "SELECT %s.outbox_cdc_sort_held(?::text, ?::uuid, ?::regclass, ?)"
-                    .formatted(installation),
-                row -> true,
-                slot,
-                session,
-                baseline.outbox().quotedName(),
-                baseline.position()));
+    database.whileDecoding(() ->
+        database.query(
+            "SELECT %s.outbox_cdc_sort_held(?::text, ?::uuid, ?::regclass, ?)"
+                .formatted(installation),
+            row -> true,
+            slot,
+            session,
+            baseline.outbox().quotedName(),
+            baseline.position()));
   }
 
   @Override
@@ -218,13 +217,9 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
   public void update(List<Update> updates) throws SQLException {
     record(
         updates.stream()
-            .map(
-                row ->
-                    new Outcome(
-                        row.sequence(),
-                        nameOf(row.reason().state()),
-                        row.topic(),
-                        row.reason().rule()))
+            .map(row ->
+                new Outcome(
+                    row.sequence(), nameOf(row.reason().state()), row.topic(), row.reason().rule()))
             .toList());
   }
 

@@ -46,17 +46,15 @@ record PostgresSettleStore(CdcConnection settling, CdcConnection main, String sl
    * then catch the error of a deferred trigger, which would otherwise fail the commit.
    */
   private Optional<Boolean> inTransaction(Work<Boolean> statements) throws SQLException {
-    return settling.unlessLocked(
-        () ->
-            settling.inTurn(
-                () -> {
-                  settling.run("BEGIN; SET CONSTRAINTS ALL IMMEDIATE");
-                  try {
-                    return statements.run();
-                  } finally {
-                    settling.run("COMMIT"); // After an error, this rolls back.
-                  }
-                }));
+    return settling.unlessLocked(() ->
+        settling.inTurn(() -> {
+          settling.run("BEGIN; SET CONSTRAINTS ALL IMMEDIATE");
+          try {
+            return statements.run();
+          } finally {
+            settling.run("COMMIT"); // After an error, this rolls back.
+          }
+        }));
   }
 
   private void settle(String installation, String outbox, List<Acknowledged> rows)

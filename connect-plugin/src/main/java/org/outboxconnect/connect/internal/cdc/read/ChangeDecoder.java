@@ -81,14 +81,13 @@ public final class ChangeDecoder {
    */
   private void requireConvertible(String table, Map<String, ColumnType> columns) {
     DirectSettings.routedColumns(config)
-        .forEach(
-            (column, key) -> {
-              if (columns.get(column) == ColumnType.OTHER) {
-                throw new ConnectException(
-                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
-                        .formatted(column, table, key));
-              }
-            });
+        .forEach((column, key) -> {
+          if (columns.get(column) == ColumnType.OTHER) {
+            throw new ConnectException(
+                "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
+                    .formatted(column, table, key));
+          }
+        });
   }
 
   private SourceRecord insert(PgOutput.Insert insert, long lsn) {

@@ -172,11 +172,10 @@ public final class DirectStream implements ChangeStream {
   }
 
   private void sendStatus() throws SQLException {
-    watched(
-        () -> {
-          stream.forceUpdateStatus();
-          return true;
-        });
+    watched(() -> {
+      stream.forceUpdateStatus();
+      return true;
+    });
   }
 
   /**

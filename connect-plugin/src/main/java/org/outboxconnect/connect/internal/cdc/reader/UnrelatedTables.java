@@ -65,11 +65,10 @@ final class UnrelatedTables {
    */
   private static String escaped(String name) {
     return name.codePoints()
-        .mapToObj(
-            c ->
-                c < 128 && (Character.isLetterOrDigit(c) || c == '_')
-                    ? Character.toString(c)
-                    : c == '.' ? "\\." : "\\x{" + Integer.toHexString(c) + "}")
+        .mapToObj(c ->
+            c < 128 && (Character.isLetterOrDigit(c) || c == '_')
+                ? Character.toString(c)
+                : c == '.' ? "\\." : "\\x{" + Integer.toHexString(c) + "}")
         .collect(Collectors.joining());
   }
 

@@ -403,12 +403,11 @@ public final class SendGate {
   public synchronized List<Sent> sent() {
     long now = ticker.nanos();
     return inFlight.all().stream()
-        .map(
-            entry ->
-                new Sent(
-                    entry.record,
-                    entry.shape.size() + OVERHEAD,
-                    TimeUnit.NANOSECONDS.toSeconds(now - entry.releasedNanos)))
+        .map(entry ->
+            new Sent(
+                entry.record,
+                entry.shape.size() + OVERHEAD,
+                TimeUnit.NANOSECONDS.toSeconds(now - entry.releasedNanos)))
         .toList();
   }
 

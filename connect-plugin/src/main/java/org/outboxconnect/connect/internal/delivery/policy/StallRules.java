@@ -330,12 +330,11 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     mayRefuseBatch().forEach(topic -> sent.put(topic, inFlight(topic).records().bytes()));
     long most = Collections.max(sent.values());
     Map<String, Long> windows = new TreeMap<>(history.windows());
-    sent.forEach(
-        (topic, bytes) -> {
-          if (bytes == most || bytes > FIRST_WINDOW) {
-            windows.merge(topic, windowBelow(bytes), (before, next) -> Math.min(before / 4, next));
-          }
-        });
+    sent.forEach((topic, bytes) -> {
+      if (bytes == most || bytes > FIRST_WINDOW) {
+        windows.merge(topic, windowBelow(bytes), (before, next) -> Math.min(before / 4, next));
+      }
+    });
     return Verdict.restartNow(
         Action.RETRY,
         history.withWindows(windows),

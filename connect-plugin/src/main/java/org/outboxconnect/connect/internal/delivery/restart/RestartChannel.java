@@ -81,16 +81,15 @@ public final class RestartChannel implements AutoCloseable {
    */
   public void listen(StandingRestart restart) {
     Runnable attempt = Daemons.repeatable(() -> listenUntilFailure(restart));
-    start(
-        () -> {
-          try {
-            do {
-              attempt.run();
-            } while (!closed.await(RECONNECT_SECONDS, TimeUnit.SECONDS));
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    start(() -> {
+      try {
+        do {
+          attempt.run();
+        } while (!closed.await(RECONNECT_SECONDS, TimeUnit.SECONDS));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   private void listenUntilFailure(StandingRestart restart) {
@@ -156,10 +155,9 @@ public final class RestartChannel implements AutoCloseable {
     long number = requests.incrementAndGet();
     String text = request.text();
     Resending resending = Resending.ofRequest(Ticker.SYSTEM);
-    start(
-        () ->
-            resending.until(
-                () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis())));
+    start(() ->
+        resending.until(
+            () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis())));
   }
 
   /**
@@ -172,12 +170,9 @@ public final class RestartChannel implements AutoCloseable {
     RestartAnswer.of(taskSettings, task)
         .filter(answer -> answer.restartId() != 0)
         .map(RestartAnswer::text)
-        .ifPresent(
-            text ->
-                start(
-                    () ->
-                        Resending.ofAnswer(Ticker.SYSTEM)
-                            .until(() -> notifies(text, RECEIVED + text))));
+        .ifPresent(text ->
+            start(() ->
+                Resending.ofAnswer(Ticker.SYSTEM).until(() -> notifies(text, RECEIVED + text))));
   }
 
   /**

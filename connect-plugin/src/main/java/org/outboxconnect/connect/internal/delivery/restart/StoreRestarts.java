@@ -51,21 +51,20 @@ public final class StoreRestarts implements AutoCloseable {
    * {@code restart}. When this instance is closed, the thread closes the store and ends.
    */
   public void listen(StandingRestart restart) {
-    start(
-        () -> {
-          try (store) {
-            do {
-              Optional<String> last = read();
-              if (last.isPresent() && closed.getCount() > 0) {
-                take(last.get(), restart);
-              } else {
-                restart.listensAgain();
-              }
-            } while (!closed.await(POLL_SECONDS, TimeUnit.SECONDS));
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    start(() -> {
+      try (store) {
+        do {
+          Optional<String> last = read();
+          if (last.isPresent() && closed.getCount() > 0) {
+            take(last.get(), restart);
+          } else {
+            restart.listensAgain();
           }
-        });
+        } while (!closed.await(POLL_SECONDS, TimeUnit.SECONDS));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   /** Reads the last message. The result is empty if the store cannot be read. */

@@ -106,9 +106,8 @@ final class ChainCopy implements AutoCloseable {
     var predicate = (Predicate<SourceRecord>) create(smt.predicate().setting("type", ""));
     predicate.configure(smt.predicate().settings());
     boolean negate = Boolean.parseBoolean(smt.setting("negate", ""));
-    steps.add(
-        (record, headers) ->
-            enter(predicate).test(record) == negate ? record : enter(transformation).apply(record));
+    steps.add((record, headers) ->
+        enter(predicate).test(record) == negate ? record : enter(transformation).apply(record));
   }
 
   private void addHeaderConverter() throws ReflectiveOperationException {
@@ -118,16 +117,15 @@ final class ChainCopy implements AutoCloseable {
     Map<String, String> settings = settingsOf(key);
     settings.put("converter.type", "header");
     converter.configure(settings);
-    steps.add(
-        (record, headers) -> {
-          enter(converter);
-          for (Header one : record.headers()) {
-            headers.add(
-                one.key(),
-                converter.fromConnectHeader(record.topic(), one.key(), one.schema(), one.value()));
-          }
-          return record;
-        });
+    steps.add((record, headers) -> {
+      enter(converter);
+      for (Header one : record.headers()) {
+        headers.add(
+            one.key(),
+            converter.fromConnectHeader(record.topic(), one.key(), one.schema(), one.value()));
+      }
+      return record;
+    });
   }
 
   private void addConverter(String key, boolean isKey) throws ReflectiveOperationException {
@@ -136,17 +134,15 @@ final class ChainCopy implements AutoCloseable {
     }
     var converter = (Converter) create(connector.setting(key, ""));
     converter.configure(settingsOf(key), isKey);
-    steps.add(
-        (record, headers) -> {
-          enter(converter);
-          if (isKey) {
-            converter.fromConnectData(record.topic(), headers, record.keySchema(), record.key());
-          } else {
-            converter.fromConnectData(
-                record.topic(), headers, record.valueSchema(), record.value());
-          }
-          return record;
-        });
+    steps.add((record, headers) -> {
+      enter(converter);
+      if (isKey) {
+        converter.fromConnectData(record.topic(), headers, record.keySchema(), record.key());
+      } else {
+        converter.fromConnectData(record.topic(), headers, record.valueSchema(), record.value());
+      }
+      return record;
+    });
   }
 
   private Map<String, String> settingsOf(String converter) {

@@ -26,12 +26,14 @@ class HeldColumnsIT {
       database.run(
           """
           ALTER TABLE outbox ADD note text, ADD absent text DEFAULT 'x', ADD urgent boolean, ADD rank smallint, ADD blob bytea,
-            ADD amount numeric(8, 2), ADD day date, ADD seen timestamp, ADD tags text[], ADD ratio float8, ADD no_day date""",
+            ADD amount numeric(8, 2), ADD day date, ADD seen timestamp, ADD tags text[], ADD ratio float8, ADD no_day date\
+          """,
           "ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat",
           """
           INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, note, absent, urgent, rank, blob, amount, day, seen, tags, ratio)
           VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '1', E'"q"\\\\ \\n\\x01 é😀 {NULL}', NULL, true, -3, '\\x00ff', 12.50, '2026-01-02',
-            '2026-01-02 03:04:05.678901', '{a,NULL}', 0.1)""");
+            '2026-01-02 03:04:05.678901', '{a,NULL}', 0.1)\
+          """);
       Struct streamed;
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.await(1);

@@ -142,10 +142,8 @@ class PendingScanTest {
       return new PendingStore.Writers(
           lastPosition,
           open.stream()
-              .map(
-                  each ->
-                      new PendingStore.Writer(
-                          "w" + each.number, each.hasId ? each.number : 0, false))
+              .map(each ->
+                  new PendingStore.Writer("w" + each.number, each.hasId ? each.number : 0, false))
               .toList());
     }
 

@@ -47,18 +47,17 @@ public final class Failures {
   /** Whether a connection could not be opened, or an HTTP server says that it is unavailable. */
   public static boolean isUnavailable(Throwable failure) {
     return Causes.of(failure)
-        .anyMatch(
-            cause ->
-                HttpStatuses.isUnavailable(cause)
-                    || cause instanceof ConnectException
-                    || cause instanceof NoRouteToHostException
-                    || cause instanceof UnknownHostException
-                    || cause instanceof UnresolvedAddressException
-                    // Match by name, because several HTTP clients, including the JDK's and
-                    // Apache's, each have their own exception class with this suffix.
-                    || cause.getClass().getName().endsWith("ConnectTimeoutException")
-                    || (cause instanceof SocketTimeoutException
-                        && "connect timed out".equalsIgnoreCase(cause.getMessage())));
+        .anyMatch(cause ->
+            HttpStatuses.isUnavailable(cause)
+                || cause instanceof ConnectException
+                || cause instanceof NoRouteToHostException
+                || cause instanceof UnknownHostException
+                || cause instanceof UnresolvedAddressException
+                // Match by name, because several HTTP clients, including the JDK's and
+                // Apache's, each have their own exception class with this suffix.
+                || cause.getClass().getName().endsWith("ConnectTimeoutException")
+                || (cause instanceof SocketTimeoutException
+                    && "connect timed out".equalsIgnoreCase(cause.getMessage())));
   }
 
   /** The trace ID in a record's header {@code traceparent}, as a suffix for a log line. */

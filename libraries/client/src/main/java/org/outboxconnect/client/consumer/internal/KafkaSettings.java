@@ -88,10 +88,9 @@ public final class KafkaSettings {
     Map<String, Object> admin = new HashMap<>(settings);
     admin
         .keySet()
-        .removeIf(
-            key ->
-                ConsumerConfig.configNames().contains(key)
-                    && !AdminClientConfig.configNames().contains(key));
+        .removeIf(key ->
+            ConsumerConfig.configNames().contains(key)
+                && !AdminClientConfig.configNames().contains(key));
     return admin;
   }
 
@@ -140,17 +139,15 @@ public final class KafkaSettings {
     // Compress dead letters. Brokers limit a batch's compressed size, so the original record may
     // have fit into its topic only because it was compressed.
     producer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
-    given.forEach(
-        (key, value) -> {
-          // Keep unknown keys: they may belong to a login module, an interceptor or a config
-          // provider.
-          boolean known = ConsumerConfig.configNames().contains(key);
-          boolean shared =
-              ProducerConfig.configNames().contains(key) && !CONSUMER_ONLY.contains(key);
-          if (shared || !known) {
-            producer.put(key, value);
-          }
-        });
+    given.forEach((key, value) -> {
+      // Keep unknown keys: they may belong to a login module, an interceptor or a config
+      // provider.
+      boolean known = ConsumerConfig.configNames().contains(key);
+      boolean shared = ProducerConfig.configNames().contains(key) && !CONSUMER_ONLY.contains(key);
+      if (shared || !known) {
+        producer.put(key, value);
+      }
+    });
     producer.put(ProducerConfig.CLIENT_ID_CONFIG, text("client.id", groupId()) + "-dead-letters");
     producer.put(ProducerConfig.ACKS_CONFIG, "all");
     producer.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);

@@ -85,7 +85,8 @@ public final class OneTableSql {
             AND attname || ' ' || atttypid::regtype::text = ANY (
               '{id uuid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb,
                 created_at timestamp with time zone, published_at timestamp with time zone, position bigint}'))
-        ELSE true END""";
+        ELSE true END\
+      """;
 
   /**
    * The condition that the session has scanned the table often, although the table is no longer
@@ -115,7 +116,8 @@ public final class OneTableSql {
         changed AS (%s RETURNING 1)
       SELECT %s, pg_catalog.set_config('outbox.unsettled_events',
         CASE WHEN %s THEN '' ELSE (SELECT pg_catalog.json_agg(events)::text FROM events) END, true) = ''
-      FROM changed""";
+      FROM changed\
+      """;
 
   private static final String FROM_TEXTS =
       "id::uuid, aggregate_type, aggregate_id, event_type, payload::jsonb, headers::jsonb";
@@ -132,7 +134,8 @@ public final class OneTableSql {
         END IF;
         IF pg_catalog.pg_partition_root(%s::regclass) IS NOT NULL THEN PERFORM %s; END IF;
         %s
-      END""";
+      END\
+      """;
 
   private static final String INSERT_UNSETTLED =
       """
@@ -141,7 +144,8 @@ public final class OneTableSql {
         %s;
         GET DIAGNOSTICS inserted = ROW_COUNT;
         IF inserted <> pg_catalog.json_array_length(unsettled) THEN RAISE '%s' USING ERRCODE = '%s'; END IF;
-      END""";
+      END\
+      """;
 
   private static final String UNSETTLED_EVENTS =
       "pg_catalog.json_to_recordset(unsettled) AS events"

@@ -26,7 +26,8 @@ public final class PartitionCheck {
         SELECT pg_catalog.unnest(ARRAY(SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = part.relid)) FROM part)
       SELECT relid FROM part UNION ALL
       SELECT relid::oid FROM pg_catalog.pg_partition_tree(%1$s::regclass)
-      WHERE pg_catalog.current_setting('transaction_isolation') <> 'read committed'""";
+      WHERE pg_catalog.current_setting('transaction_isolation') <> 'read committed'\
+      """;
 
   private static final String IS_UNLOGGED =
       "NOT pg_catalog.pg_relation_is_publishable(relid) AND pg_catalog.pg_relation_filenode(relid) IS NOT NULL";
@@ -42,7 +43,8 @@ public final class PartitionCheck {
       CASE WHEN pg_catalog.pg_stat_get_xact_tuples_inserted(relid) > 0 OR NOT pg_catalog.current_setting('track_counts')::boolean
         THEN CASE WHEN pg_catalog.pg_partition_root(relid) IS DISTINCT FROM pg_catalog.pg_partition_root(%s::regclass)
           THEN EXISTS (SELECT FROM pg_catalog.pg_lock_status()
-                       WHERE pid = pg_catalog.pg_backend_pid() AND relation = relid AND mode = 'RowExclusiveLock') END END""";
+                       WHERE pid = pg_catalog.pg_backend_pid() AND relation = relid AND mode = 'RowExclusiveLock') END END\
+      """;
 
   private PartitionCheck() {}
 
@@ -56,11 +58,12 @@ public final class PartitionCheck {
   static String of(TableName table) {
     String name = table.literal();
     return """
-        CASE WHEN pg_catalog.pg_partition_root(%1$s::regclass) IS NULL THEN 'true' ELSE coalesce((
-          SELECT CASE WHEN %3$s THEN '%5$s' ELSE '%6$s' END FROM (%2$s) AS parts
-          WHERE (%3$s OR %4$s)
-            AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = %1$s::regclass AND tgname = 'outbox_forward')
-          LIMIT 1), 'true') END::boolean"""
+    CASE WHEN pg_catalog.pg_partition_root(%1$s::regclass) IS NULL THEN 'true' ELSE coalesce((
+      SELECT CASE WHEN %3$s THEN '%5$s' ELSE '%6$s' END FROM (%2$s) AS parts
+      WHERE (%3$s OR %4$s)
+        AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = %1$s::regclass AND tgname = 'outbox_forward')
+      LIMIT 1), 'true') END::boolean\
+    """
         .formatted(
             name,
             PARTS.formatted(name),

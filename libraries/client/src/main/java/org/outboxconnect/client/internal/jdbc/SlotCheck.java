@@ -27,7 +27,8 @@ public final class SlotCheck {
       """
       (SELECT NULL AS prqual) AS absent,
       LATERAL (SELECT prpubid, xmax, prqual IS NULL AS has_all_rows FROM pg_catalog.pg_publication_rel
-               WHERE prrelid = %s::regclass) AS entry""";
+               WHERE prrelid = %s::regclass) AS entry\
+      """;
 
   /** A catalog's path has the database's OID, and costs less than a scan of pg_database. */
   private static final String IS_OURS =
@@ -127,10 +128,11 @@ public final class SlotCheck {
    */
   String isCarried(TableName table) {
     return """
-        EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()
-          WHERE wal_status <> 'lost' AND confirmed_flush_lsn IS NOT NULL AND %s AND slot_name = ANY (ARRAY(
-            SELECT %s::name FROM pg_catalog.pg_publication WHERE xmax = 0 AND pubinsert AND %s AND oid = ANY (ARRAY(
-              SELECT prpubid FROM %s WHERE entry.xmax = 0 AND has_all_rows)))))"""
+    EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()
+      WHERE wal_status <> 'lost' AND confirmed_flush_lsn IS NOT NULL AND %s AND slot_name = ANY (ARRAY(
+        SELECT %s::name FROM pg_catalog.pg_publication WHERE xmax = 0 AND pubinsert AND %s AND oid = ANY (ARRAY(
+          SELECT prpubid FROM %s WHERE entry.xmax = 0 AND has_all_rows)))))\
+    """
         .formatted(IS_OURS, slot, isThePublication, ENTRIES.formatted(table.literal()));
   }
 
@@ -141,14 +143,15 @@ public final class SlotCheck {
             .map(state -> "WHEN %s THEN '%s'".formatted(state.condition, state))
             .collect(joining(" "));
     return """
-        CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_trigger AS forwarder
-                          WHERE tgrelid = %s::regclass AND tgname = 'outbox_forward' AND %s) THEN '%s'
-        ELSE coalesce((
-          SELECT state FROM %s
-            JOIN pg_catalog.pg_publication AS publication ON publication.oid = prpubid AND %s
-            LEFT JOIN pg_catalog.pg_get_replication_slots() ON slot_name = %s,
-            LATERAL (SELECT CASE %s END AS state) AS judged
-          ORDER BY pg_catalog.array_position('{%s}'::text[], state) DESC LIMIT 1), '%s') END"""
+    CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_trigger AS forwarder
+                      WHERE tgrelid = %s::regclass AND tgname = 'outbox_forward' AND %s) THEN '%s'
+    ELSE coalesce((
+      SELECT state FROM %s
+        JOIN pg_catalog.pg_publication AS publication ON publication.oid = prpubid AND %s
+        LEFT JOIN pg_catalog.pg_get_replication_slots() ON slot_name = %s,
+        LATERAL (SELECT CASE %s END AS state) AS judged
+      ORDER BY pg_catalog.array_position('{%s}'::text[], state) DESC LIMIT 1), '%s') END\
+    """
         .formatted(
             table.literal(),
             isCurrent("forwarder"),
@@ -167,8 +170,9 @@ public final class SlotCheck {
    */
   private static String isCurrent(String row) {
     return """
-        CASE WHEN %1$s.xmax = 0 THEN true ELSE coalesce(pg_catalog.txid_status(pg_catalog.txid_current()
-          + pg_catalog.age(pg_catalog.pg_current_xact_id()::xid) - pg_catalog.age(%1$s.xmax)) = 'aborted', true) END"""
+    CASE WHEN %1$s.xmax = 0 THEN true ELSE coalesce(pg_catalog.txid_status(pg_catalog.txid_current()
+      + pg_catalog.age(pg_catalog.pg_current_xact_id()::xid) - pg_catalog.age(%1$s.xmax)) = 'aborted', true) END\
+    """
         .formatted(row);
   }
 }

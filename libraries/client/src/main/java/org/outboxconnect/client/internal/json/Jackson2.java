@@ -61,10 +61,8 @@ public final class Jackson2 {
     JsonMappingException failure = (JsonMappingException) thrown;
     return SerializationFailure.of(
         failure.getPath().stream()
-            .map(
-                step ->
-                    SerializationFailure.step(
-                        step.getFrom(), step.getFieldName(), step.getIndex())),
+            .map(step ->
+                SerializationFailure.step(step.getFrom(), step.getFieldName(), step.getIndex())),
         failure.getOriginalMessage(),
         failure instanceof InvalidDefinitionException invalid && invalid.getType() != null
             ? invalid.getType().toCanonical()

@@ -56,10 +56,8 @@ public final class Jackson3 {
     DatabindException failure = (DatabindException) thrown;
     return SerializationFailure.of(
         failure.getPath().stream()
-            .map(
-                step ->
-                    SerializationFailure.step(
-                        step.from(), step.getPropertyName(), step.getIndex())),
+            .map(step ->
+                SerializationFailure.step(step.from(), step.getPropertyName(), step.getIndex())),
         failure.getOriginalMessage(),
         failure instanceof InvalidDefinitionException invalid && invalid.getType() != null
             ? invalid.getType().toCanonical()

@@ -43,11 +43,10 @@ public final class TraceSource {
     if (agent == null) {
       return new TraceSource(api);
     }
-    return new TraceSource(
-        () -> {
-          Map<String, String> own = api.get();
-          return own.isEmpty() ? agent.currentHeaders() : own;
-        });
+    return new TraceSource(() -> {
+      Map<String, String> own = api.get();
+      return own.isEmpty() ? agent.currentHeaders() : own;
+    });
   }
 
   private static Supplier<Map<String, String>> ofApi() {
@@ -79,16 +78,15 @@ public final class TraceSource {
 
   private static Map<String, String> byLowerCaseName(Map<String, String> given) {
     Map<String, String> named = new HashMap<>();
-    given.forEach(
-        (name, value) -> {
-          if (name != null && value != null) { // the application's map can contain nulls
-            String outgoing = HeaderNames.outgoing(name);
-            // If names differ only in case, the lowercase name wins, as it does in the relay.
-            if (outgoing.equals(name) || !named.containsKey(outgoing)) {
-              named.put(outgoing, value);
-            }
-          }
-        });
+    given.forEach((name, value) -> {
+      if (name != null && value != null) { // the application's map can contain nulls
+        String outgoing = HeaderNames.outgoing(name);
+        // If names differ only in case, the lowercase name wins, as it does in the relay.
+        if (outgoing.equals(name) || !named.containsKey(outgoing)) {
+          named.put(outgoing, value);
+        }
+      }
+    });
     return named;
   }
 

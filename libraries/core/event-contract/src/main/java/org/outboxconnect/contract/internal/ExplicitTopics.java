@@ -70,11 +70,10 @@ public final class ExplicitTopics {
   /** A regular expression for each entry. */
   public List<String> regexes() {
     return entries.stream()
-        .map(
-            entry ->
-                Stream.of(entry.split(Pattern.quote(WILDCARD), -1))
-                    .map(literal -> literal.replace(".", "\\."))
-                    .collect(Collectors.joining(WILDCARD)))
+        .map(entry ->
+            Stream.of(entry.split(Pattern.quote(WILDCARD), -1))
+                .map(literal -> literal.replace(".", "\\."))
+                .collect(Collectors.joining(WILDCARD)))
         .toList();
   }
 

@@ -33,9 +33,8 @@ public final class MixedReleases {
     Map<String, List<String>> jars = new TreeMap<>();
     for (URL manifest : loader.resources(JarFile.MANIFEST_NAME).toList()) {
       ourVersion(manifest)
-          .ifPresent(
-              version ->
-                  jars.computeIfAbsent(version, key -> new ArrayList<>()).add(jar(manifest)));
+          .ifPresent(version ->
+              jars.computeIfAbsent(version, key -> new ArrayList<>()).add(jar(manifest)));
     }
     return jars.size() < 2 ? Optional.empty() : Optional.of(describe(jars));
   }
@@ -76,11 +75,10 @@ public final class MixedReleases {
 
   private static Hinted describe(Map<String, List<String>> jars) {
     StringJoiner releases = new StringJoiner(", ");
-    jars.forEach(
-        (version, files) -> {
-          String more = files.size() == 1 ? "" : " and %s more".formatted(files.size() - 1);
-          releases.add("%s in [%s]%s".formatted(version, files.get(0), more));
-        });
+    jars.forEach((version, files) -> {
+      String more = files.size() == 1 ? "" : " and %s more".formatted(files.size() - 1);
+      releases.add("%s in [%s]%s".formatted(version, files.get(0), more));
+    });
     return new Hinted(
         "Several releases of Outbox Connect are on one class path, which would mix their classes: "
             + releases,

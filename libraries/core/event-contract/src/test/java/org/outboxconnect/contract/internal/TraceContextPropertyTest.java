@@ -122,9 +122,8 @@ class TraceContextPropertyTest {
                 hex(16),
                 hex(2),
                 Arbitraries.of("", "", "-", "-x", "-01-02", ".x", "0"))
-            .as(
-                (version, trace, span, flags, rest) ->
-                    version + "-" + trace + "-" + span + "-" + flags + rest);
+            .as((version, trace, span, flags, rest) ->
+                version + "-" + trace + "-" + span + "-" + flags + rest);
     return Arbitraries.frequencyOf(
         Tuple.of(1, wellFormed),
         Tuple.of(2, damaged(wellFormed)),
@@ -144,11 +143,10 @@ class TraceContextPropertyTest {
         Arbitraries.strings().withChars("0f-gAF. _\t\n\u00e4\uff10").ofMaxLength(1);
     return Combinators.combine(
             texts, letters, Arbitraries.integers().between(0, 99), Arbitraries.of(0, 1))
-        .as(
-            (text, letter, place, removed) -> {
-              int at = place % text.length();
-              return text.substring(0, at) + letter + text.substring(at + removed);
-            });
+        .as((text, letter, place, removed) -> {
+          int at = place % text.length();
+          return text.substring(0, at) + letter + text.substring(at + removed);
+        });
   }
 
   @Provide
@@ -178,15 +176,14 @@ class TraceContextPropertyTest {
         .list()
         .ofMinSize(1)
         .ofMaxSize(Tracestate.MAX_MEMBERS)
-        .map(
-            lengths -> {
-              List<String> members = new ArrayList<>();
-              for (int length : lengths) {
-                String key = "k" + members.size() + "=";
-                members.add(key + "v".repeat(length - key.length()));
-              }
-              return members;
-            });
+        .map(lengths -> {
+          List<String> members = new ArrayList<>();
+          for (int length : lengths) {
+            String key = "k" + members.size() + "=";
+            members.add(key + "v".repeat(length - key.length()));
+          }
+          return members;
+        });
   }
 
   private static List<String> entries(String tracestate) {

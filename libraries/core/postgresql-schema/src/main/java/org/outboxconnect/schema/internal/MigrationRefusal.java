@@ -28,9 +28,8 @@ public enum MigrationRefusal {
   public static Optional<MigrationRefusal> of(Throwable failure) {
     return Causes.of(failure, SQLException.class)
         .filter(cause -> "55000".equals(cause.getSQLState()))
-        .flatMap(
-            cause ->
-                Stream.of(values()).filter(each -> each.constraint.equals(constraintOf(cause))))
+        .flatMap(cause ->
+            Stream.of(values()).filter(each -> each.constraint.equals(constraintOf(cause))))
         .findFirst();
   }
 

@@ -99,11 +99,10 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       unique.addAll(WRITERS);
     }
     return foreign().stream()
-        .filter(
-            object ->
-                missing.stream().anyMatch(object::blocks)
-                    || (object.isRoutine() && unique.contains(object.name()))
-                    || (object.kind() != SchemaObject.Kind.TYPE && seized.contains(object.name())))
+        .filter(object ->
+            missing.stream().anyMatch(object::blocks)
+                || (object.isRoutine() && unique.contains(object.name()))
+                || (object.kind() != SchemaObject.Kind.TYPE && seized.contains(object.name())))
         .toList();
   }
 
@@ -145,11 +144,10 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
     return part.history().fileNames().stream()
         .limit(part.markers().size())
         .skip(installed)
-        .map(
-            file ->
-                BODIES_AND_COMMENTS
-                    .matcher(SchemaFiles.read("migrations/outbox/" + file))
-                    .replaceAll(""))
+        .map(file ->
+            BODIES_AND_COMMENTS
+                .matcher(SchemaFiles.read("migrations/outbox/" + file))
+                .replaceAll(""))
         .flatMap(sql -> Pattern.compile("outbox_\\w++(?![(.])").matcher(sql).results())
         .map(MatchResult::group)
         .filter(routines::contains)

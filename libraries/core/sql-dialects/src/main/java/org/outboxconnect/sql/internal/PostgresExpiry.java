@@ -38,13 +38,12 @@ public record PostgresExpiry(
             table)
         .stream()
         .findFirst()
-        .orElseThrow(
-            () ->
-                new HintedSqlException(
-                    "Outbox %s does not exist".formatted(table),
-                    "run the outbox migrations, or correct the table's name",
-                    "42P01",
-                    0));
+        .orElseThrow(() ->
+            new HintedSqlException(
+                "Outbox %s does not exist".formatted(table),
+                "run the outbox migrations, or correct the table's name",
+                "42P01",
+                0));
   }
 
   /**

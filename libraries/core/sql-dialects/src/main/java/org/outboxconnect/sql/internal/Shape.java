@@ -39,21 +39,19 @@ final class Shape {
    * </ul>
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
-    return sql.read(
-        primary -> {
-          try {
-            return !isView(primary.connection(), definition.table())
-                && matches(
-                    columnTypes(primary.connection(), definition.table()), definition.columns());
-          } catch (SQLException e) {
-            if (primary.dialect().classify(e) == SqlFailure.MISSING_TABLE) {
-              // Count a missing table as a match. On H2, a table is briefly absent while another
-              // migration alters it.
-              return true;
-            }
-            throw primary.translate(e);
-          }
-        });
+    return sql.read(primary -> {
+      try {
+        return !isView(primary.connection(), definition.table())
+            && matches(columnTypes(primary.connection(), definition.table()), definition.columns());
+      } catch (SQLException e) {
+        if (primary.dialect().classify(e) == SqlFailure.MISSING_TABLE) {
+          // Count a missing table as a match. On H2, a table is briefly absent while another
+          // migration alters it.
+          return true;
+        }
+        throw primary.translate(e);
+      }
+    });
   }
 
   private static boolean matches(Map<String, String> types, List<String> columns) {

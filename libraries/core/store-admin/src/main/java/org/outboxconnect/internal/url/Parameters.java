@@ -81,13 +81,12 @@ final class Parameters {
    */
   static List<String> toJdbc(Map<String, String> parameters, Set<String> present) {
     Map<String, String> jdbc = new TreeMap<>();
-    parameters.forEach(
-        (name, value) -> {
-          String jdbcName = JDBC_NAMES.get(name);
-          if (jdbcName != null && !present.contains(jdbcName)) {
-            jdbc.put(jdbcName, JDBC_VALUES.getOrDefault(name + "=" + value, value));
-          }
-        });
+    parameters.forEach((name, value) -> {
+      String jdbcName = JDBC_NAMES.get(name);
+      if (jdbcName != null && !present.contains(jdbcName)) {
+        jdbc.put(jdbcName, JDBC_VALUES.getOrDefault(name + "=" + value, value));
+      }
+    });
     if (jdbc.remove("sslrootcert", "system")) {
       jdbc.put("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
       jdbc.putIfAbsent("sslmode", "verify-full");

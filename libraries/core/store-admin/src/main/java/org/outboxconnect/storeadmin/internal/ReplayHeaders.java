@@ -46,11 +46,8 @@ public final class ReplayHeaders {
 
   private static String escape(String text) {
     return text.chars()
-        .mapToObj(
-            c ->
-                c < ' ' || c == '"' || c == '\\'
-                    ? "\\u%04x".formatted(c)
-                    : String.valueOf((char) c))
+        .mapToObj(c ->
+            c < ' ' || c == '"' || c == '\\' ? "\\u%04x".formatted(c) : String.valueOf((char) c))
         .collect(Collectors.joining());
   }
 

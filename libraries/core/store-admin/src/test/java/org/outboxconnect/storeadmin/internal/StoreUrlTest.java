@@ -14,13 +14,13 @@ class StoreUrlTest {
       delimiter = '|',
       textBlock =
           """
-      mysql://me:p%40s+s@db:3306/shop?sslMode=REQUIRED | mysql://db:3306/shop?sslMode=REQUIRED | p@s+s | mysql://me@db:3306/shop?sslMode=REQUIRED
-      mysql://me:p@s@db/shop | mysql://db/shop | p@s | mysql://me@db/shop
-      jdbc:mysql://db/shop?user=me&password=p%26s&a=b | jdbc:mysql://db/shop?a=b | p&s | jdbc:mysql://db/shop?a=b&user=me
-      jdbc:mariadb://db/shop?password=p@%s&user=me | jdbc:mariadb://db/shop | p@%s | jdbc:mariadb://db/shop?user=me
-      jdbc:h2:mem:shop;USER=me;PASSWORD=p&s;MODE=MySQL | jdbc:h2:mem:shop;MODE=MySQL | p&s | jdbc:h2:mem:shop;MODE=MySQL;user=me
-      mysql://me@db/shop?keyStorePassword=x | mysql://db/shop?keyStorePassword=x | | mysql://me@db/shop
-      """)
+          mysql://me:p%40s+s@db:3306/shop?sslMode=REQUIRED | mysql://db:3306/shop?sslMode=REQUIRED | p@s+s | mysql://me@db:3306/shop?sslMode=REQUIRED
+          mysql://me:p@s@db/shop | mysql://db/shop | p@s | mysql://me@db/shop
+          jdbc:mysql://db/shop?user=me&password=p%26s&a=b | jdbc:mysql://db/shop?a=b | p&s | jdbc:mysql://db/shop?a=b&user=me
+          jdbc:mariadb://db/shop?password=p@%s&user=me | jdbc:mariadb://db/shop | p@%s | jdbc:mariadb://db/shop?user=me
+          jdbc:h2:mem:shop;USER=me;PASSWORD=p&s;MODE=MySQL | jdbc:h2:mem:shop;MODE=MySQL | p&s | jdbc:h2:mem:shop;MODE=MySQL;user=me
+          mysql://me@db/shop?keyStorePassword=x | mysql://db/shop?keyStorePassword=x | | mysql://me@db/shop
+          """)
   void should_separate_the_login(String text, String url, String password, String printed) {
     StoreUrl parsed = StoreUrl.parse(text, null, null);
 

@@ -51,7 +51,8 @@ public final class BeanNamesAutoConfiguration {
           outboxHousekeeping outboxIdempotentCheck outboxIdempotentListeners outboxJsonCodec
           outboxMigrations outboxProducerChecks outboxProducerHooks outboxRelay outboxRelayConnection
           outboxRelayReminder outboxRelayTopics outboxShutdownOrder outboxTransactionTracker
-          outboxR2dbcGuard outboxUnknownProperties outboxWriter reactiveOutbox"""
+          outboxR2dbcGuard outboxUnknownProperties outboxWriter reactiveOutbox\
+          """
               .split("\\s+", -1));
 
   @Bean

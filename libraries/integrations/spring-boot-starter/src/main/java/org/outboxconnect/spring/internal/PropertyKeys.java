@@ -74,11 +74,10 @@ final class PropertyKeys {
   /** Whether the name is a key of the starter or of the application, or a part of its value. */
   boolean declares(ConfigurationPropertyName name) {
     return keys.stream()
-        .anyMatch(
-            key ->
-                key.name.equals(name)
-                    || (key.name.isAncestorOf(name) && (key.isMap || key.edits(name) == 0))
-                    || (!key.isOurs && key.edits(name) == 0));
+        .anyMatch(key ->
+            key.name.equals(name)
+                || (key.name.isAncestorOf(name) && (key.isMap || key.edits(name) == 0))
+                || (!key.isOurs && key.edits(name) == 0));
   }
 
   /**

@@ -169,12 +169,11 @@ public final class OutboxTester {
     var unused =
         beans
             .getBean(BeanNames.of("inboxTransactionRunner", beans), TransactionRunner.class)
-            .run(
-                transaction ->
-                    inbox.apply(
-                        transaction,
-                        message.id(),
-                        (connection, id) -> consumer.handler().handle(connection, message)));
+            .run(transaction ->
+                inbox.apply(
+                    transaction,
+                    message.id(),
+                    (connection, id) -> consumer.handler().handle(connection, message)));
   }
 
   private InboxMessage messageOf(Object event) {
@@ -197,11 +196,10 @@ public final class OutboxTester {
 
   private static EventClass eventClass(Class<?> type) {
     return EventClass.of(type)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "[%s] is not an event class. [Hint: annotate it with @AggregateEvent, or call deliverTwice(topic, key, value)]"
-                        .formatted(type.getName())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "[%s] is not an event class. [Hint: annotate it with @AggregateEvent, or call deliverTwice(topic, key, value)]"
+                    .formatted(type.getName())));
   }
 
   void startRecording() {

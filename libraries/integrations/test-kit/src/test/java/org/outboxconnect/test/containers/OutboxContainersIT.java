@@ -69,11 +69,10 @@ class OutboxContainersIT {
     event
         .toMessage()
         .headers()
-        .forEach(
-            (name, value) ->
-                assertThat(record.headers().lastHeader(name).value())
-                    .asString(StandardCharsets.UTF_8)
-                    .isEqualTo(value));
+        .forEach((name, value) ->
+            assertThat(record.headers().lastHeader(name).value())
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo(value));
   }
 
   private static void commit(OutboxContainers containers, OutboxMode mode) throws SQLException {
@@ -101,11 +100,10 @@ class OutboxContainersIT {
       await()
           .pollInSameThread()
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () -> {
-                consumer.poll(Duration.ofMillis(200)).forEach(records::add);
-                return records.size() >= count;
-              });
+          .until(() -> {
+            consumer.poll(Duration.ofMillis(200)).forEach(records::add);
+            return records.size() >= count;
+          });
     }
     return records;
   }

@@ -29,10 +29,9 @@ final class InFlight {
   /** Whether an earlier event of the same aggregate is in flight. */
   boolean hasEarlier(Event event) {
     return events.headSet(event, false).stream()
-        .anyMatch(
-            other ->
-                Objects.equals(other.aggregateId(), event.aggregateId())
-                    && Objects.equals(other.aggregateType(), event.aggregateType()));
+        .anyMatch(other ->
+            Objects.equals(other.aggregateId(), event.aggregateId())
+                && Objects.equals(other.aggregateType(), event.aggregateType()));
   }
 
   boolean anyMatch(Predicate<Event> condition) {

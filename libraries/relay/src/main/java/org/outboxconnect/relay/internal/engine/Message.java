@@ -59,12 +59,11 @@ public record Message(
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {
-      headers.forEach(
-          (name, value) -> {
-            if (HeaderNames.identifiesDelivery(name)) {
-              action.accept(name, value);
-            }
-          });
+      headers.forEach((name, value) -> {
+        if (HeaderNames.identifiesDelivery(name)) {
+          action.accept(name, value);
+        }
+      });
       return;
     }
     headers.forEach(action);

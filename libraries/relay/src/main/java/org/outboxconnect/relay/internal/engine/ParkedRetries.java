@@ -87,15 +87,14 @@ public final class ParkedRetries<K> {
    * real retry. An event that has failed is probed again after a backoff.
    */
   public void collectProbes() {
-    entries.replaceAll(
-        (event, entry) -> {
-          if (entry.state instanceof Probing probing && probing.passes.isDone()) {
-            return probing.passes.exceptionally(error -> false).join()
-                ? new Entry(entry.sinceNanos, new Passed())
-                : backedOff(entry);
-          }
-          return entry;
-        });
+    entries.replaceAll((event, entry) -> {
+      if (entry.state instanceof Probing probing && probing.passes.isDone()) {
+        return probing.passes.exceptionally(error -> false).join()
+            ? new Entry(entry.sinceNanos, new Passed())
+            : backedOff(entry);
+      }
+      return entry;
+    });
   }
 
   /**

@@ -207,9 +207,8 @@ public final class Refusal {
   public static Optional<String> missingClass(Exception error) {
     return Causes.of(error, ClassNotFoundException.class)
         .findFirst()
-        .map(
-            missing ->
-                "class [%s] is missing; add its library, or correct the setting that needs it, such as compression.type"
-                    .formatted(missing.getMessage()));
+        .map(missing ->
+            "class [%s] is missing; add its library, or correct the setting that needs it, such as compression.type"
+                .formatted(missing.getMessage()));
   }
 }

@@ -87,13 +87,11 @@ public final class Stores {
         chosen = providers.next().forDataSource(dataSource, instance, settings);
       }
       return chosen
-          .orElseThrow(
-              () ->
-                  new StoreException(
-                      StoreException.Kind.PERMANENT,
-                      "No store on the class path supports this database. [Hint: %s]"
-                          .formatted(HINT),
-                      null))
+          .orElseThrow(() ->
+              new StoreException(
+                  StoreException.Kind.PERMANENT,
+                  "No store on the class path supports this database. [Hint: %s]".formatted(HINT),
+                  null))
           .open();
     }
 

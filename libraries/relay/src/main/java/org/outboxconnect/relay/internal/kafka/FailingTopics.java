@@ -57,14 +57,11 @@ final class FailingTopics {
 
   Optional<String> describe() {
     Map<String, String> byName = new TreeMap<>();
-    causes.forEach(
-        (outage, cause) ->
-            byName.put(
-                outage.topic
-                    + (outage.partition.count() == 1
-                        ? ""
-                        : " partition " + outage.partition.index()),
-                cause));
+    causes.forEach((outage, cause) ->
+        byName.put(
+            outage.topic
+                + (outage.partition.count() == 1 ? "" : " partition " + outage.partition.index()),
+            cause));
     return byName.isEmpty()
         ? Optional.empty()
         : Optional.of(

@@ -73,11 +73,10 @@ class GroupedMarksTest implements Ticker {
   private void pollAfter(long millis, Engine engine) throws Exception {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
     engine.poll();
-    sender.transmit(
-        event -> {
-          delivered.add(event.position());
-          return null;
-        });
+    sender.transmit(event -> {
+      delivered.add(event.position());
+      return null;
+    });
     sender.reportOutcome();
   }
 }

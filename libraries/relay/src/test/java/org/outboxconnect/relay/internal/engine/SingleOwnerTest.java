@@ -148,11 +148,10 @@ class SingleOwnerTest implements Ticker {
         engine.poll();
       }
       if (reachesKafka) {
-        sender.transmit(
-            event -> {
-              delivered.add(event);
-              return null;
-            });
+        sender.transmit(event -> {
+          delivered.add(event);
+          return null;
+        });
         sender.reportOutcome();
       }
     }

@@ -46,11 +46,8 @@ final class DocumentAdmin implements StoreAdmin {
    */
   @Override
   public List<String> outboxes() {
-    return call(
-        store ->
-            store.outboxCandidates().stream()
-                .filter(name -> isOutbox(store.outbox(name)))
-                .toList());
+    return call(store ->
+        store.outboxCandidates().stream().filter(name -> isOutbox(store.outbox(name))).toList());
   }
 
   /**
@@ -120,13 +117,12 @@ final class DocumentAdmin implements StoreAdmin {
     for (String name : outboxes()) {
       findings.addAll(call(store -> store.outbox(name).shortcomings()));
       List<Item> unindexed =
-          call(
-              store -> {
-                try (Stream<Item> all =
-                    store.outbox(name).scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
-                  return all.filter(item -> item.missingField() != null).limit(1_000).toList();
-                }
-              });
+          call(store -> {
+            try (Stream<Item> all =
+                store.outbox(name).scan(DocumentOutboxAdmin.EVERYTHING).stream()) {
+              return all.filter(item -> item.missingField() != null).limit(1_000).toList();
+            }
+          });
       if (!unindexed.isEmpty()) {
         findings.add(
             new Finding(

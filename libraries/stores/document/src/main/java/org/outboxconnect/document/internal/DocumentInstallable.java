@@ -40,13 +40,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
    */
   @Override
   public Optional<Change> installation() {
-    return admin.call(
-        database ->
-            Optional.of(definition(database))
-                .filter(part -> !isCurrent(part))
-                .map(
-                    part ->
-                        change("Create ", isInstalled() ? part : checked(part), this::install)));
+    return admin.call(database ->
+        Optional.of(definition(database))
+            .filter(part -> !isCurrent(part))
+            .map(part -> change("Create ", isInstalled() ? part : checked(part), this::install)));
   }
 
   /**
@@ -61,11 +58,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
 
   @Override
   public Optional<Change> removal() {
-    return admin.call(
-        database ->
-            Optional.of(definition(database))
-                .filter(Definition::exists)
-                .map(part -> change("Remove ", checked(part), current -> checked(current).drop())));
+    return admin.call(database ->
+        Optional.of(definition(database))
+            .filter(Definition::exists)
+            .map(part -> change("Remove ", checked(part), current -> checked(current).drop())));
   }
 
   private D checked(D part) {
@@ -78,10 +74,9 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
         verb + part.summary(),
         part.script(),
         () ->
-            admin.call(
-                database -> {
-                  action.accept(definition(database));
-                  return true;
-                }));
+            admin.call(database -> {
+              action.accept(definition(database));
+              return true;
+            }));
   }
 }

@@ -81,25 +81,23 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
    */
   @Override
   public long undelivered() {
-    return call(
-        outbox -> {
-          if (!outbox.exists()) {
-            return 0L;
-          }
-          try (Stream<Item> all = outbox.scan(EVERYTHING).stream()) {
-            return all.filter(Item::isUnpublished).count();
-          }
-        });
+    return call(outbox -> {
+      if (!outbox.exists()) {
+        return 0L;
+      }
+      try (Stream<Item> all = outbox.scan(EVERYTHING).stream()) {
+        return all.filter(Item::isUnpublished).count();
+      }
+    });
   }
 
   List<Item> backlog() {
-    return call(
-        outbox -> {
-          outbox.requireDurable();
-          try (Stream<Item> waiting = outbox.backlog().stream()) {
-            return waiting.limit(MAX_COUNTED).toList();
-          }
-        });
+    return call(outbox -> {
+      outbox.requireDurable();
+      try (Stream<Item> waiting = outbox.backlog().stream()) {
+        return waiting.limit(MAX_COUNTED).toList();
+      }
+    });
   }
 
   @Override
@@ -138,12 +136,10 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
    */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()
-        .filter(
-            relay ->
-                !relay.buckets.isEmpty()
-                    && age(relay.renewedAt)
-                            .compareTo(CLOCK_TOLERANCE.plusMillis(relay.timeoutMillis))
-                        < 0)
+        .filter(relay ->
+            !relay.buckets.isEmpty()
+                && age(relay.renewedAt).compareTo(CLOCK_TOLERANCE.plusMillis(relay.timeoutMillis))
+                    < 0)
         .sorted(Comparator.comparing(relay -> relay.instance))
         .toList();
   }
@@ -181,22 +177,19 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   @Override
   public long cleanUp(Duration retention) {
     Instant limit = Instant.now().minus(retention);
-    return call(
-        outbox -> {
-          long deleted = 0;
-          try (Cursor all = outbox.scan(EVERYTHING)) {
-            for (List<Item> page; (page = all.nextPage()) != null; ) {
-              List<Item> expired =
-                  page.stream()
-                      .filter(
-                          item -> item.publishedAt() != null && !item.publishedAt().isAfter(limit))
-                      .toList();
-              deleted +=
-                  Items.chunks(expired, DELETED_AT_ONCE).stream().mapToInt(outbox::delete).sum();
-            }
-          }
-          return deleted;
-        });
+    return call(outbox -> {
+      long deleted = 0;
+      try (Cursor all = outbox.scan(EVERYTHING)) {
+        for (List<Item> page; (page = all.nextPage()) != null; ) {
+          List<Item> expired =
+              page.stream()
+                  .filter(item -> item.publishedAt() != null && !item.publishedAt().isAfter(limit))
+                  .toList();
+          deleted += Items.chunks(expired, DELETED_AT_ONCE).stream().mapToInt(outbox::delete).sum();
+        }
+      }
+      return deleted;
+    });
   }
 
   @Override

@@ -37,25 +37,23 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
     List<Parked> parked = new ArrayList<>();
     admin
         .call(outbox -> select(outbox, ids))
-        .forEach(
-            (entry, item) ->
-                parked.add(
-                    new Parked(
-                        item.event().id(),
-                        admin.name(),
-                        entry.reason(),
-                        entry.attempts(),
-                        entry.firstAt(),
-                        entry.lastAt())));
+        .forEach((entry, item) ->
+            parked.add(
+                new Parked(
+                    item.event().id(),
+                    admin.name(),
+                    entry.reason(),
+                    entry.attempts(),
+                    entry.firstAt(),
+                    entry.lastAt())));
     return parked.stream().limit(limit).toList();
   }
 
   private Optional<Item> find(String id) {
-    return admin.call(
-        outbox ->
-            select(outbox, List.of(id)).values().stream()
-                .flatMap(item -> outbox.fetch(List.of(item.key()), true).stream())
-                .findFirst());
+    return admin.call(outbox ->
+        select(outbox, List.of(id)).values().stream()
+            .flatMap(item -> outbox.fetch(List.of(item.key()), true).stream())
+            .findFirst());
   }
 
   @Override
@@ -70,20 +68,18 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   @Override
   public Optional<Event> describe(String id) {
     return find(id)
-        .map(
-            item ->
-                new Event(
-                    requireNonNullElse(item.event().aggregateType(), ""),
-                    requireNonNullElse(item.event().aggregateId(), ""),
-                    requireNonNullElse(item.eventType(), ""),
-                    requireNonNullElse(item.createdAt(), Instant.EPOCH),
-                    requireNonNullElse(item.payload(), "").getBytes(StandardCharsets.UTF_8).length,
-                    admin.backlog().stream()
-                        .filter(
-                            other ->
-                                other.event().aggregate().equals(item.event().aggregate())
-                                    && other.event().position() > item.event().position())
-                        .count()));
+        .map(item ->
+            new Event(
+                requireNonNullElse(item.event().aggregateType(), ""),
+                requireNonNullElse(item.event().aggregateId(), ""),
+                requireNonNullElse(item.eventType(), ""),
+                requireNonNullElse(item.createdAt(), Instant.EPOCH),
+                requireNonNullElse(item.payload(), "").getBytes(StandardCharsets.UTF_8).length,
+                admin.backlog().stream()
+                    .filter(other ->
+                        other.event().aggregate().equals(item.event().aggregate())
+                            && other.event().position() > item.event().position())
+                    .count()));
   }
 
   @Override
@@ -109,14 +105,11 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   @Override
   public void release(List<String> ids) {
     for (List<String> chunk : Items.chunks(ids, SharedState.MAX_ENTRY_CHANGES)) {
-      admin.call(
-          outbox ->
-              SharedState.update(
-                  outbox,
-                  state ->
-                      select(outbox, chunk)
-                          .keySet()
-                          .forEach(entry -> state.put(entry.released()))));
+      admin.call(outbox ->
+          SharedState.update(
+              outbox,
+              state ->
+                  select(outbox, chunk).keySet().forEach(entry -> state.put(entry.released()))));
     }
   }
 
@@ -133,13 +126,12 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   void discardItems(List<Item> items) {
     Instant now = Instant.now();
     for (List<Item> chunk : Items.chunks(items, SharedState.MAX_ENTRY_CHANGES)) {
-      admin.call(
-          outbox -> {
-            outbox.mark(
-                chunk, now, now.plus(new Retention(outbox, admin.admin.address).current()), true);
-            return SharedState.update(
-                outbox, state -> chunk.forEach(item -> state.removeEntry(item.key())));
-          });
+      admin.call(outbox -> {
+        outbox.mark(
+            chunk, now, now.plus(new Retention(outbox, admin.admin.address).current()), true);
+        return SharedState.update(
+            outbox, state -> chunk.forEach(item -> state.removeEntry(item.key())));
+      });
     }
   }
 

@@ -29,11 +29,10 @@ record DocumentPendingEvents(DocumentOutboxAdmin admin) implements PendingEvents
     admin.call(DocumentPendingEvents::backlog).forEach(item -> items.put(item.key(), item));
     admin
         .call(outbox -> ParkedEntry.load(outbox, ParkedEntry::needsOperator))
-        .forEach(
-            (entry, item) -> {
-              items.put(item.key(), item);
-              reasons.put(item.key(), entry.reason());
-            });
+        .forEach((entry, item) -> {
+          items.put(item.key(), item);
+          reasons.put(item.key(), entry.reason());
+        });
     List<String> keys =
         items.values().stream()
             .sorted(Comparator.comparingLong(item -> item.event().position()))

@@ -45,19 +45,17 @@ final class DocumentReplay implements OutboxAdmin.Replay {
     this.headers = headers;
     Set<String> ids = selection.ids() == null ? null : Set.copyOf(selection.ids());
     List<Item> matching =
-        admin.call(
-            outbox -> {
-              try (Stream<Item> all = outbox.scan(selection).stream()) {
-                return all.filter(
-                        item ->
-                            item.isPending() ? item.replay() != null : item.publishedAt() != null)
-                    .filter(item -> ids == null || ids.contains(item.event().id()))
-                    .filter(item -> matches(item, selection))
-                    .limit(MAX_EVENTS + 1)
-                    .sorted(Comparator.comparing(Item::event, Event.ORDER))
-                    .toList();
-              }
-            });
+        admin.call(outbox -> {
+          try (Stream<Item> all = outbox.scan(selection).stream()) {
+            return all.filter(
+                    item -> item.isPending() ? item.replay() != null : item.publishedAt() != null)
+                .filter(item -> ids == null || ids.contains(item.event().id()))
+                .filter(item -> matches(item, selection))
+                .limit(MAX_EVENTS + 1)
+                .sorted(Comparator.comparing(Item::event, Event.ORDER))
+                .toList();
+          }
+        });
     List<Item> others = matching.stream().filter(item -> !headers.equals(item.replay())).toList();
     ReplayHeaders.requireNoneWaiting(others.stream().filter(Item::isPending).count());
     this.remaining = others.stream().filter(item -> ids != null || item.isDelivered()).toList();

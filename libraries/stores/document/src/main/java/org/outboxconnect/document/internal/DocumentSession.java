@@ -123,16 +123,15 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public Optional<Batch> read(Query query) throws StoreException {
-    return call(
-        () -> {
-          if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
-            // The periodic check for invalid events has just run, and may have parked some. Return
-            // an empty result, which makes the relay reload the parked events, including those that
-            // other relays have parked.
-            return Optional.empty();
-          }
-          return Optional.of(reader.read(query));
-        });
+    return call(() -> {
+      if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
+        // The periodic check for invalid events has just run, and may have parked some. Return
+        // an empty result, which makes the relay reload the parked events, including those that
+        // other relays have parked.
+        return Optional.empty();
+      }
+      return Optional.of(reader.read(query));
+    });
   }
 
   @Override
@@ -140,11 +139,10 @@ final class DocumentSession implements StoreSession {
     List<Item> items =
         reader.itemsOf(events).stream().filter(item -> !item.isHeld()).distinct().toList();
     if (!items.isEmpty()) {
-      call(
-          () -> {
-            outbox.hold(items);
-            return items;
-          });
+      call(() -> {
+        outbox.hold(items);
+        return items;
+      });
     }
   }
 
@@ -165,14 +163,13 @@ final class DocumentSession implements StoreSession {
 
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
-    call(
-        () -> {
-          int marked = mark(events);
-          if (confirm) {
-            lease.confirm(feed.problem());
-          }
-          return marked;
-        });
+    call(() -> {
+      int marked = mark(events);
+      if (confirm) {
+        lease.confirm(feed.problem());
+      }
+      return marked;
+    });
   }
 
   private int mark(List<Event> events) {
@@ -221,18 +218,16 @@ final class DocumentSession implements StoreSession {
       // Remove the event from the result if this relay owns neither bucket.
       loaded
           .entrySet()
-          .removeIf(
-              each ->
-                  each.getKey().hasWrongBucket()
-                      && !buckets.contains(each.getValue().homeBucket())
-                      && !buckets.contains(each.getValue().bucket()));
+          .removeIf(each ->
+              each.getKey().hasWrongBucket()
+                  && !buckets.contains(each.getValue().homeBucket())
+                  && !buckets.contains(each.getValue().bucket()));
       List<Parked> events = new ArrayList<>();
       firstParked.clear();
-      loaded.forEach(
-          (entry, item) -> {
-            firstParked.put(entry.key(), entry.firstAt());
-            events.add(new Parked(item.event(), entry.attempts(), entry.state(), entry.reason()));
-          });
+      loaded.forEach((entry, item) -> {
+        firstParked.put(entry.key(), entry.firstAt());
+        events.add(new Parked(item.event(), entry.attempts(), entry.state(), entry.reason()));
+      });
       parkedItems = List.copyOf(loaded.values());
       view = new ParkedView(version, Set.copyOf(buckets), events);
       parked = view;

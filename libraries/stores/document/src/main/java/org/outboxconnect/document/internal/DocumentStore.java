@@ -68,18 +68,17 @@ final class DocumentStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     DocumentDatabase database = translated(clients);
     try {
-      return translated(
-          () -> {
-            for (Finding finding : database.check()) {
-              if (finding.isError()) {
-                throw new Failure.Known(
-                    Failure.MISSING, finding.problem() + ". " + finding.impact(), finding.fix());
-              }
-            }
-            DocumentSession session = new DocumentSession(this, database);
-            hasWorked = true;
-            return session;
-          });
+      return translated(() -> {
+        for (Finding finding : database.check()) {
+          if (finding.isError()) {
+            throw new Failure.Known(
+                Failure.MISSING, finding.problem() + ". " + finding.impact(), finding.fix());
+          }
+        }
+        DocumentSession session = new DocumentSession(this, database);
+        hasWorked = true;
+        return session;
+      });
     } catch (StoreException e) {
       database.close();
       throw e;

@@ -49,20 +49,18 @@ final class Inspection {
     Set<String> seen = new HashSet<>(parkedKeys);
     List<Item> unindexed =
         outbox.suspects(buckets).stream()
-            .filter(
-                item ->
-                    item.missingField() != null
-                        && buckets.contains(item.homeBucket())
-                        && seen.add(item.key()))
+            .filter(item ->
+                item.missingField() != null
+                    && buckets.contains(item.homeBucket())
+                    && seen.add(item.key()))
             .toList();
     for (List<Item> chunk : Items.chunks(unindexed, SharedState.MAX_ENTRY_CHANGES)) {
       lease.update((state, own) -> chunk.forEach(item -> state.put(entryOf(item))));
-      chunk.forEach(
-          item ->
-              LOG.error(
-                  "Event {} has no valid {}, and is parked. [Hint: correct it and its writer, then run outboxctl parked retry]",
-                  item.event().id(),
-                  item.missingField()));
+      chunk.forEach(item ->
+          LOG.error(
+              "Event {} has no valid {}, and is parked. [Hint: correct it and its writer, then run outboxctl parked retry]",
+              item.event().id(),
+              item.missingField()));
     }
     return true;
   }

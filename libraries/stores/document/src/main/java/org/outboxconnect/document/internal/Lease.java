@@ -87,9 +87,8 @@ final class Lease {
               state
                   .members
                   .entrySet()
-                  .removeIf(
-                      other ->
-                          !other.getKey().equals(id) && isSilent(other.getKey(), other.getValue()));
+                  .removeIf(other ->
+                      !other.getKey().equals(id) && isSilent(other.getKey(), other.getValue()));
               state.members.remove(STORED_FENCE);
               others.keySet().retainAll(state.members.keySet());
               change.accept(state, own);
@@ -123,12 +122,11 @@ final class Lease {
 
   synchronized void renew(String feedProblem) {
     long start = nanoTime.getAsLong();
-    update(
-        (state, own) -> {
-          own.renewals++;
-          own.renewedAt = Instant.now();
-          own.feedProblem = feedProblem;
-        });
+    update((state, own) -> {
+      own.renewals++;
+      own.renewedAt = Instant.now();
+      own.feedProblem = feedProblem;
+    });
     renewedNanos = start;
   }
 
@@ -163,12 +161,11 @@ final class Lease {
    */
   Set<Integer> acquire(Set<Integer> wanted) {
     SharedState stored =
-        update(
-            (state, own) -> {
-              Set<Integer> free = new HashSet<>(wanted);
-              state.members.values().forEach(member -> free.removeAll(member.buckets));
-              own.buckets.addAll(free);
-            });
+        update((state, own) -> {
+          Set<Integer> free = new HashSet<>(wanted);
+          state.members.values().forEach(member -> free.removeAll(member.buckets));
+          own.buckets.addAll(free);
+        });
     Set<Integer> owned = new HashSet<>(requireNonNull(stored.members.get(id)).buckets);
     owned.retainAll(wanted);
     return owned;
@@ -190,14 +187,13 @@ final class Lease {
     Map<Integer, String> peers = new HashMap<>();
     SharedState.read(outbox)
         .members
-        .forEach(
-            (session, member) -> {
-              if (!session.equals(id)
-                  && member.destination != 0
-                  && member.renewedAt.plusMillis(member.timeoutMillis).isAfter(Instant.now())) {
-                peers.put(member.destination, member.instance);
-              }
-            });
+        .forEach((session, member) -> {
+          if (!session.equals(id)
+              && member.destination != 0
+              && member.renewedAt.plusMillis(member.timeoutMillis).isAfter(Instant.now())) {
+            peers.put(member.destination, member.instance);
+          }
+        });
     return peers;
   }
 

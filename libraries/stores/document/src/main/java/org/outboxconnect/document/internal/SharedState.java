@@ -134,19 +134,18 @@ final class SharedState {
     lines.add(
         Line.of(
             FORMAT, entriesVersion, publishErrors, shortened(lastError), lastErrorAt, hostMessage));
-    members.forEach(
-        (session, member) ->
-            lines.add(
-                Line.of(
-                    session,
-                    member.instance,
-                    member.timeoutMillis,
-                    member.buckets.stream().mapToLong(bucket -> 1L << bucket).sum(),
-                    member.isBalanced,
-                    member.renewals,
-                    member.renewedAt,
-                    shortened(member.feedProblem),
-                    member.destination)));
+    members.forEach((session, member) ->
+        lines.add(
+            Line.of(
+                session,
+                member.instance,
+                member.timeoutMillis,
+                member.buckets.stream().mapToLong(bucket -> 1L << bucket).sum(),
+                member.isBalanced,
+                member.renewals,
+                member.renewedAt,
+                shortened(member.feedProblem),
+                member.destination)));
     return lines.toString();
   }
 

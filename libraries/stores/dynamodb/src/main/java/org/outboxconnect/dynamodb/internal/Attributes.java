@@ -126,15 +126,14 @@ public final class Attributes {
    */
   public static long textBytes(Map<String, AttributeValue> item) {
     return item.entrySet().stream()
-        .mapToLong(
-            each ->
-                (each.getKey() + requireNonNullElse(each.getValue().s(), ""))
-                        .getBytes(StandardCharsets.UTF_8)
-                        .length
-                    + (long)
-                        (each.getValue().b() == null
-                            ? 0
-                            : each.getValue().b().asByteBuffer().remaining()))
+        .mapToLong(each ->
+            (each.getKey() + requireNonNullElse(each.getValue().s(), ""))
+                    .getBytes(StandardCharsets.UTF_8)
+                    .length
+                + (long)
+                    (each.getValue().b() == null
+                        ? 0
+                        : each.getValue().b().asByteBuffer().remaining()))
         .sum();
   }
 

@@ -111,16 +111,14 @@ final class DynamoDbEvents extends DynamoDbState {
    */
   @Override
   public void rehearse() {
-    writes.succeeds(
-        () ->
-            client.updateItem(
-                request ->
-                    request
-                        .tableName(table)
-                        .key(Attributes.key(REHEARSAL, Attributes.COUNTER))
-                        .updateExpression("REMOVE #pending")
-                        .conditionExpression("attribute_exists(#pending)")
-                        .expressionAttributeNames(Attributes.names("#pending"))));
+    writes.succeeds(() ->
+        client.updateItem(request ->
+            request
+                .tableName(table)
+                .key(Attributes.key(REHEARSAL, Attributes.COUNTER))
+                .updateExpression("REMOVE #pending")
+                .conditionExpression("attribute_exists(#pending)")
+                .expressionAttributeNames(Attributes.names("#pending"))));
   }
 
   @Override
@@ -243,17 +241,15 @@ final class DynamoDbEvents extends DynamoDbState {
               ":upper",
               fromS(item.event().id().toUpperCase(Locale.ROOT))));
     }
-    return writes.succeeds(
-        () ->
-            client.updateItem(
-                request ->
-                    request
-                        .tableName(table)
-                        .key(Attributes.key(item.key()))
-                        .updateExpression(change)
-                        .conditionExpression(condition)
-                        .expressionAttributeNames(Attributes.names(change + " " + condition))
-                        .expressionAttributeValues(values)));
+    return writes.succeeds(() ->
+        client.updateItem(request ->
+            request
+                .tableName(table)
+                .key(Attributes.key(item.key()))
+                .updateExpression(change)
+                .conditionExpression(condition)
+                .expressionAttributeNames(Attributes.names(change + " " + condition))
+                .expressionAttributeValues(values)));
   }
 
   @Override
@@ -263,15 +259,13 @@ final class DynamoDbEvents extends DynamoDbState {
         Parallel.map(
             items,
             item ->
-                writes.succeeds(
-                    () ->
-                        client.deleteItem(
-                            request ->
-                                request
-                                    .tableName(table)
-                                    .key(Attributes.key(item.key()))
-                                    .conditionExpression(condition)
-                                    .expressionAttributeNames(Attributes.names(condition))))),
+                writes.succeeds(() ->
+                    client.deleteItem(request ->
+                        request
+                            .tableName(table)
+                            .key(Attributes.key(item.key()))
+                            .conditionExpression(condition)
+                            .expressionAttributeNames(Attributes.names(condition))))),
         true);
   }
 

@@ -62,12 +62,11 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     try {
       Map<String, AttributeValue> item =
           client
-              .getItem(
-                  request ->
-                      request
-                          .tableName(stateTable)
-                          .key(recordKey(StoredForm.STATE_KEY, StoredForm.STATE_KEY))
-                          .consistentRead(true))
+              .getItem(request ->
+                  request
+                      .tableName(stateTable)
+                      .key(recordKey(StoredForm.STATE_KEY, StoredForm.STATE_KEY))
+                      .consistentRead(true))
               .item();
       return Optional.of(
           item.isEmpty()
@@ -87,14 +86,13 @@ abstract class DynamoDbState extends Tables implements EventCollection {
   @Override
   public List<String> entries() {
     return client
-        .queryPaginator(
-            request ->
-                request
-                    .tableName(stateTable)
-                    .consistentRead(true)
-                    .keyConditionExpression("#kind = :kind")
-                    .expressionAttributeNames(Attributes.names("#kind"))
-                    .expressionAttributeValues(Map.of(":kind", fromS(ENTRY))))
+        .queryPaginator(request ->
+            request
+                .tableName(stateTable)
+                .consistentRead(true)
+                .keyConditionExpression("#kind = :kind")
+                .expressionAttributeNames(Attributes.names("#kind"))
+                .expressionAttributeValues(Map.of(":kind", fromS(ENTRY))))
         .items()
         .stream()
         .map(item -> requireNonNull(item.get(TEXT)).s())
@@ -125,10 +123,9 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     } catch (TransactionCanceledException e) {
       if (e.cancellationReasons().stream()
           .filter(Attributes::hasFailed)
-          .allMatch(
-              reason ->
-                  Attributes.isTemporary(reason)
-                      || reason.code().equals(Attributes.CONDITION_FAILED))) {
+          .allMatch(reason ->
+              Attributes.isTemporary(reason)
+                  || reason.code().equals(Attributes.CONDITION_FAILED))) {
         return false;
       }
       throw e;

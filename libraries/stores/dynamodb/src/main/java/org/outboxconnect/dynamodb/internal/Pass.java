@@ -117,25 +117,24 @@ final class Pass implements Cursor {
 
   private List<Item> before(String aggregate, long sequence, long limit) {
     return client
-        .query(
-            query ->
-                query
-                    .tableName(table)
-                    .consistentRead(true)
-                    .scanIndexForward(false)
-                    .limit((int) Math.min(limit, MAX_QUERIED))
-                    .keyConditionExpression(
-                        "#aggregate = :aggregate AND #sequence BETWEEN :first AND :last")
-                    .projectionExpression(DynamoDbEvents.SUMMARY)
-                    .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY))
-                    .expressionAttributeValues(
-                        Map.of(
-                            ":aggregate",
-                            fromS(aggregate),
-                            ":first",
-                            number(1),
-                            ":last",
-                            number(sequence))))
+        .query(query ->
+            query
+                .tableName(table)
+                .consistentRead(true)
+                .scanIndexForward(false)
+                .limit((int) Math.min(limit, MAX_QUERIED))
+                .keyConditionExpression(
+                    "#aggregate = :aggregate AND #sequence BETWEEN :first AND :last")
+                .projectionExpression(DynamoDbEvents.SUMMARY)
+                .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY))
+                .expressionAttributeValues(
+                    Map.of(
+                        ":aggregate",
+                        fromS(aggregate),
+                        ":first",
+                        number(1),
+                        ":last",
+                        number(sequence))))
         .items()
         .stream()
         .map(Attributes::item)
@@ -150,12 +149,11 @@ final class Pass implements Cursor {
   private Optional<Item> transactionalRead(String aggregate, long sequence) {
     TransactGetItem read =
         TransactGetItem.builder()
-            .get(
-                get ->
-                    get.tableName(table)
-                        .key(Attributes.key(aggregate, sequence))
-                        .projectionExpression(DynamoDbEvents.SUMMARY)
-                        .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY)))
+            .get(get ->
+                get.tableName(table)
+                    .key(Attributes.key(aggregate, sequence))
+                    .projectionExpression(DynamoDbEvents.SUMMARY)
+                    .expressionAttributeNames(Attributes.names(DynamoDbEvents.SUMMARY)))
             .build();
     for (int attempt = 1; ; attempt++) {
       try {

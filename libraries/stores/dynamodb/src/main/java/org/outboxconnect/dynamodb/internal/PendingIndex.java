@@ -185,15 +185,14 @@ final class PendingIndex {
   }
 
   private QueryIterable lane(AttributeValue pending, int limit) {
-    return client.queryPaginator(
-        query ->
-            query
-                .tableName(table)
-                .indexName(Tables.PENDING_INDEX)
-                .limit(limit)
-                .keyConditionExpression("#pending = :bucket")
-                .expressionAttributeNames(Attributes.names("#" + StoredForm.PENDING))
-                .expressionAttributeValues(Map.of(":bucket", pending)));
+    return client.queryPaginator(query ->
+        query
+            .tableName(table)
+            .indexName(Tables.PENDING_INDEX)
+            .limit(limit)
+            .keyConditionExpression("#pending = :bucket")
+            .expressionAttributeNames(Attributes.names("#" + StoredForm.PENDING))
+            .expressionAttributeValues(Map.of(":bucket", pending)));
   }
 
   private static List<Item> items(List<Map<String, AttributeValue>> page) {

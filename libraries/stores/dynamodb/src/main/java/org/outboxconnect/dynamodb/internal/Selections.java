@@ -27,33 +27,28 @@ final class Selections {
     Iterator<List<Map<String, AttributeValue>>> pages =
         selection.aggregateType() == null || selection.aggregateId() == null
             ? client
-                .scanPaginator(
-                    scan ->
-                        scan.tableName(table)
-                            .consistentRead(true)
-                            .projectionExpression(SUMMARY)
-                            .filterExpression(isEvent)
-                            .expressionAttributeNames(names))
+                .scanPaginator(scan ->
+                    scan.tableName(table)
+                        .consistentRead(true)
+                        .projectionExpression(SUMMARY)
+                        .filterExpression(isEvent)
+                        .expressionAttributeNames(names))
                 .stream()
                 .map(ScanResponse::items)
                 .iterator()
             : client
-                .queryPaginator(
-                    query ->
-                        query
-                            .tableName(table)
-                            .consistentRead(true)
-                            .projectionExpression(SUMMARY)
-                            .filterExpression(isEvent)
-                            .expressionAttributeNames(names)
-                            .keyConditionExpression("#aggregate = :aggregate")
-                            .expressionAttributeValues(
-                                Map.of(
-                                    ":aggregate",
-                                    fromS(
-                                        selection.aggregateType()
-                                            + " "
-                                            + selection.aggregateId()))))
+                .queryPaginator(query ->
+                    query
+                        .tableName(table)
+                        .consistentRead(true)
+                        .projectionExpression(SUMMARY)
+                        .filterExpression(isEvent)
+                        .expressionAttributeNames(names)
+                        .keyConditionExpression("#aggregate = :aggregate")
+                        .expressionAttributeValues(
+                            Map.of(
+                                ":aggregate",
+                                fromS(selection.aggregateType() + " " + selection.aggregateId()))))
                 .stream()
                 .map(QueryResponse::items)
                 .iterator();

@@ -151,12 +151,11 @@ final class Shards {
           iterators.put(
               shard.shardId(),
               client
-                  .getShardIterator(
-                      request ->
-                          request
-                              .streamArn(stream)
-                              .shardId(shard.shardId())
-                              .shardIteratorType(ShardIteratorType.LATEST))
+                  .getShardIterator(request ->
+                      request
+                          .streamArn(stream)
+                          .shardId(shard.shardId())
+                          .shardIteratorType(ShardIteratorType.LATEST))
                   .shardIterator());
         }
       }

@@ -84,11 +84,10 @@ class Tables implements Definition {
         GlobalSecondaryIndex.builder()
             .indexName(PENDING_INDEX)
             .keySchema(key(StoredForm.PENDING, StoredForm.CREATED_AT))
-            .projection(
-                projection ->
-                    projection
-                        .projectionType(ProjectionType.INCLUDE)
-                        .nonKeyAttributes(StoredForm.ID, StoredForm.REPLAY))
+            .projection(projection ->
+                projection
+                    .projectionType(ProjectionType.INCLUDE)
+                    .nonKeyAttributes(StoredForm.ID, StoredForm.REPLAY))
             .build();
     return List.of(
         table(
@@ -122,12 +121,11 @@ class Tables implements Definition {
 
   private static List<KeySchemaElement> key(String... names) {
     return IntStream.range(0, names.length)
-        .mapToObj(
-            i ->
-                KeySchemaElement.builder()
-                    .attributeName(names[i])
-                    .keyType(i == 0 ? KeyType.HASH : KeyType.RANGE)
-                    .build())
+        .mapToObj(i ->
+            KeySchemaElement.builder()
+                .attributeName(names[i])
+                .keyType(i == 0 ? KeyType.HASH : KeyType.RANGE)
+                .build())
         .toList();
   }
 
@@ -172,14 +170,12 @@ class Tables implements Definition {
   @Override
   public boolean isComplete() {
     return tables.stream()
-            .allMatch(
-                wanted ->
-                    describe(wanted.tableName())
-                        .filter(
-                            table ->
-                                matches(table, wanted)
-                                    && (wanted.streamSpecification() == null || hasStream(table)))
-                        .isPresent())
+            .allMatch(wanted ->
+                describe(wanted.tableName())
+                    .filter(table ->
+                        matches(table, wanted)
+                            && (wanted.streamSpecification() == null || hasStream(table)))
+                    .isPresent())
         && expires();
   }
 
@@ -188,15 +184,14 @@ class Tables implements Definition {
     return tables.stream()
         .flatMap(wanted -> describe(wanted.tableName()).stream())
         .filter(table -> table.globalTableVersion() != null || !table.replicas().isEmpty())
-        .map(
-            table ->
-                new Finding(
-                    false,
-                    "global-table",
-                    table.tableName(),
-                    "Table %s is a global table".formatted(table.tableName()),
-                    "Transactions and conditions hold in one region only, so writers or relays in another can lose or repeat events",
-                    "remove its replicas, or write and relay in one region; docs/operations/failover.md explains a failover"))
+        .map(table ->
+            new Finding(
+                false,
+                "global-table",
+                table.tableName(),
+                "Table %s is a global table".formatted(table.tableName()),
+                "Transactions and conditions hold in one region only, so writers or relays in another can lose or repeat events",
+                "remove its replicas, or write and relay in one region; docs/operations/failover.md explains a failover"))
         .toList();
   }
 
@@ -264,12 +259,11 @@ class Tables implements Definition {
       }
     }
     if (!expires()) {
-      client.updateTimeToLive(
-          request ->
-              request
-                  .tableName(first)
-                  .timeToLiveSpecification(
-                      ttl -> ttl.enabled(true).attributeName(StoredForm.EXPIRES_AT)));
+      client.updateTimeToLive(request ->
+          request
+              .tableName(first)
+              .timeToLiveSpecification(
+                  ttl -> ttl.enabled(true).attributeName(StoredForm.EXPIRES_AT)));
     }
   }
 
@@ -303,16 +297,14 @@ class Tables implements Definition {
         .formatted(
             table.tableName(),
             table.attributeDefinitions().stream()
-                .map(
-                    each ->
-                        "AttributeName=%s,AttributeType=%s"
-                            .formatted(each.attributeName(), each.attributeTypeAsString()))
+                .map(each ->
+                    "AttributeName=%s,AttributeType=%s"
+                        .formatted(each.attributeName(), each.attributeTypeAsString()))
                 .collect(Collectors.joining(" ")),
             table.keySchema().stream()
-                .map(
-                    each ->
-                        "AttributeName=%s,KeyType=%s"
-                            .formatted(each.attributeName(), each.keyTypeAsString()))
+                .map(each ->
+                    "AttributeName=%s,KeyType=%s"
+                        .formatted(each.attributeName(), each.keyTypeAsString()))
                 .collect(Collectors.joining(" ")),
             table.hasGlobalSecondaryIndexes()
                 ? " \\\n  --stream-specification StreamEnabled=true,StreamViewType=KEYS_ONLY \\\n  --global-secondary-indexes 'IndexName=pending,KeySchema=[{AttributeName=pending,KeyType=HASH},{AttributeName=created_at,KeyType=RANGE}],Projection={ProjectionType=INCLUDE,NonKeyAttributes=[id,replay]}'"

@@ -241,12 +241,11 @@ class DynamoDbReadsTest {
                             range -> range.endingSequenceNumber(ended.contains(id) ? "9" : null))
                         .build();
                 return DescribeStreamResponse.builder()
-                    .streamDescription(
-                        stream ->
-                            stream
-                                .streamStatus(StreamStatus.ENABLED)
-                                .shards(shard)
-                                .lastEvaluatedShardId(index + 1 < listed.size() ? id : null))
+                    .streamDescription(stream ->
+                        stream
+                            .streamStatus(StreamStatus.ENABLED)
+                            .shards(shard)
+                            .lastEvaluatedShardId(index + 1 < listed.size() ? id : null))
                     .build();
               }
 

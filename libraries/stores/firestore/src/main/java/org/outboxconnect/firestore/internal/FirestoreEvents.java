@@ -77,11 +77,8 @@ final class FirestoreEvents extends FirestoreState {
    */
   private Stream<Query> inGroups(Set<Integer> buckets, List<Integer> lanes) {
     return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS / lanes.size()).stream()
-        .map(
-            group ->
-                group.stream()
-                    .flatMap(bucket -> lanes.stream().map(lane -> bucket + lane))
-                    .toList())
+        .map(group ->
+            group.stream().flatMap(bucket -> lanes.stream().map(lane -> bucket + lane)).toList())
         .map(values -> events.whereIn(StoredForm.PENDING, values));
   }
 
@@ -93,14 +90,13 @@ final class FirestoreEvents extends FirestoreState {
   @Override
   public Optional<Item> oldest(Predicate<Item> matches) {
     return inGroups(StoredForm.ALL_BUCKETS, List.of(0, HELD))
-        .flatMap(
-            group ->
-                new Pages(store, group.orderBy(StoredForm.CREATED_AT), false, SMALL_PAGE)
-                    .stream()
-                        .filter(item -> item.createdAt() != null && item.replay() == null)
-                        .filter(matches)
-                        .findFirst()
-                        .stream())
+        .flatMap(group ->
+            new Pages(store, group.orderBy(StoredForm.CREATED_AT), false, SMALL_PAGE)
+                .stream()
+                    .filter(item -> item.createdAt() != null && item.replay() == null)
+                    .filter(matches)
+                    .findFirst()
+                    .stream())
         .min(Comparator.comparing(item -> requireNonNull(item.createdAt())));
   }
 
@@ -272,16 +268,15 @@ final class FirestoreEvents extends FirestoreState {
           DocumentReference[] documents = references(chunk);
           changed.addAndGet(
               store.await(
-                  firestore.runTransaction(
-                      transaction -> {
-                        List<Item> published =
-                            existing(transaction.getAll(documents, FieldMask.of(SUMMARY)).get())
-                                .stream()
-                                .filter(item -> !item.isPending() && wanted.test(item))
-                                .toList();
-                        published.forEach(item -> change.accept(transaction, item));
-                        return published.size();
-                      })));
+                  firestore.runTransaction(transaction -> {
+                    List<Item> published =
+                        existing(transaction.getAll(documents, FieldMask.of(SUMMARY)).get())
+                            .stream()
+                            .filter(item -> !item.isPending() && wanted.test(item))
+                            .toList();
+                    published.forEach(item -> change.accept(transaction, item));
+                    return published.size();
+                  })));
         });
     return changed.get();
   }
@@ -296,19 +291,17 @@ final class FirestoreEvents extends FirestoreState {
     BlockingQueue<RuntimeException> failures = new LinkedBlockingQueue<>();
     List<ListenerRegistration> listeners =
         inGroups(StoredForm.ALL_BUCKETS, List.of(0))
-            .map(
-                group ->
-                    group
-                        .orderBy(StoredForm.CREATED_AT, Query.Direction.DESCENDING)
-                        .limit(1)
-                        .addSnapshotListener(
-                            (snapshot, failure) -> {
-                              if (failure == null) {
-                                signal.run();
-                              } else {
-                                failures.add(failure);
-                              }
-                            }))
+            .map(group ->
+                group
+                    .orderBy(StoredForm.CREATED_AT, Query.Direction.DESCENDING)
+                    .limit(1)
+                    .addSnapshotListener((snapshot, failure) -> {
+                      if (failure == null) {
+                        signal.run();
+                      } else {
+                        failures.add(failure);
+                      }
+                    }))
             .toList();
     try {
       throw failures.take();

@@ -85,14 +85,13 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
   @Override
   public boolean swap(Versioned next, Map<String, String> entries) {
     WriteBatch batch = store.firestore().batch();
-    entries.forEach(
-        (name, text) -> {
-          if (text.isEmpty()) {
-            batch.delete(marker.getParent().document(name));
-          } else {
-            batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
-          }
-        });
+    entries.forEach((name, text) -> {
+      if (text.isEmpty()) {
+        batch.delete(marker.getParent().document(name));
+      } else {
+        batch.set(marker.getParent().document(name), Map.<String, Object>of(TEXT, text));
+      }
+    });
     return commitIfState(
         batch, next.version() - 1, Map.of(VERSION, next.version(), TEXT, next.text()));
   }

@@ -37,11 +37,10 @@ public record FirestoreStore(Firestore firestore, Duration timeout) implements D
     // List the collections on another thread, so that the timeout applies. The SDK's listing has no
     // asynchronous form, and would retry for minutes.
     return await(
-        CompletableFuture.supplyAsync(
-            () ->
-                StoredForm.outboxesAmong(
-                    StreamSupport.stream(firestore.listCollections().spliterator(), false)
-                        .map(CollectionReference::getId))));
+        CompletableFuture.supplyAsync(() ->
+            StoredForm.outboxesAmong(
+                StreamSupport.stream(firestore.listCollections().spliterator(), false)
+                    .map(CollectionReference::getId))));
   }
 
   @Override

@@ -100,9 +100,8 @@ final class Documents {
   static Bson withKeys(Stream<String> keys) {
     return Filters.in(
         "_id",
-        keys.map(
-                key ->
-                    key.startsWith("{") ? BsonDocument.parse(key).get("_id") : new BsonString(key))
+        keys.map(key ->
+                key.startsWith("{") ? BsonDocument.parse(key).get("_id") : new BsonString(key))
             .toList());
   }
 }

@@ -273,18 +273,17 @@ public final class MongoEvents extends MongoState {
     return events
         .bulkWrite(
             items.stream()
-                .map(
-                    item ->
-                        new UpdateOneModel<Document>(
-                            and(
-                                withKeys(Stream.of(item.key())),
-                                Filters.ne(StoredForm.REPLAY, replayHeaders)),
-                            Updates.combine(
-                                Updates.set(StoredForm.PENDING, item.homeBucket()),
-                                Updates.set(StoredForm.REPLAY, replayHeaders),
-                                Updates.unset(StoredForm.HELD),
-                                Updates.unset(StoredForm.PUBLISHED_AT),
-                                Updates.unset(StoredForm.EXPIRES_AT))))
+                .map(item ->
+                    new UpdateOneModel<Document>(
+                        and(
+                            withKeys(Stream.of(item.key())),
+                            Filters.ne(StoredForm.REPLAY, replayHeaders)),
+                        Updates.combine(
+                            Updates.set(StoredForm.PENDING, item.homeBucket()),
+                            Updates.set(StoredForm.REPLAY, replayHeaders),
+                            Updates.unset(StoredForm.HELD),
+                            Updates.unset(StoredForm.PUBLISHED_AT),
+                            Updates.unset(StoredForm.EXPIRES_AT))))
                 .toList())
         .getMatchedCount();
   }

@@ -64,9 +64,9 @@ public record MongoInboxCollection(MongoDatabase database) implements Definition
   @Override
   public String script() {
     return """
-        // For mongosh. Consumers need find, insert, update and listIndexes on inbox.
-        db.inbox.createIndex({expires_at: 1}, {name: "%s", expireAfterSeconds: 0});
-        """
+    // For mongosh. Consumers need find, insert, update and listIndexes on inbox.
+    db.inbox.createIndex({expires_at: 1}, {name: "%s", expireAfterSeconds: 0});
+    """
         .formatted(INDEX);
   }
 }

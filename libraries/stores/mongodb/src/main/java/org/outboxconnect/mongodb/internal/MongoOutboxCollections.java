@@ -94,10 +94,9 @@ class MongoOutboxCollections implements Definition {
   public Optional<EventCollection.Versioned> state() {
     return Optional.ofNullable(state.find(Filters.eq(StoredForm.STATE_KEY)).first())
         .filter(found -> found.get(VERSION) instanceof Number && found.get(TEXT) instanceof String)
-        .map(
-            found ->
-                new EventCollection.Versioned(
-                    found.get(VERSION, Number.class).longValue(), found.getString(TEXT)));
+        .map(found ->
+            new EventCollection.Versioned(
+                found.get(VERSION, Number.class).longValue(), found.getString(TEXT)));
   }
 
   @Override
@@ -204,19 +203,19 @@ class MongoOutboxCollections implements Definition {
   @Override
   public String script() {
     return """
-        // For mongosh. Writers need insert and listIndexes on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
-        // Relays need find, update and changeStream on %1$s; and find, insert, update and remove on %1$s_state.
-        // outboxctl and the monitor also need listIndexes on %1$s and inbox, and cleanup needs remove on %1$s.
-        // install also needs find, createCollection, createIndex, listCollections and collMod, and uninstall dropCollection, on all collections.
-        db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
-        db["%1$s"].createIndex({relay_held: 1, sequence: 1, pending: 1}, {name: "%4$s", partialFilterExpression: {pending: {$gte: 0}}});
-        db["%1$s"].createIndex({relay_held: 1, pending: 1}, {name: "%5$s", partialFilterExpression: {relay_held: true}});
-        db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
-        db["%1$s"].createIndex({created_at: 1}, {name: "%6$s", partialFilterExpression: {pending: {$gte: 0}}});
-        db.runCommand({collMod: "%1$s", %7$s});
-        db.createCollection("%1$s_counters");
-        db["%1$s_state"].updateOne({_id: "state"}, {$setOnInsert: {version: 0, text: ""}}, {upsert: true});
-        """
+    // For mongosh. Writers need insert and listIndexes on %1$s; find, insert and update on %1$s_counters; and find on %1$s_state.
+    // Relays need find, update and changeStream on %1$s; and find, insert, update and remove on %1$s_state.
+    // outboxctl and the monitor also need listIndexes on %1$s and inbox, and cleanup needs remove on %1$s.
+    // install also needs find, createCollection, createIndex, listCollections and collMod, and uninstall dropCollection, on all collections.
+    db["%1$s"].createIndex({sequence: 1, pending: 1}, {name: "%2$s", partialFilterExpression: {pending: {$gte: 0}}});
+    db["%1$s"].createIndex({relay_held: 1, sequence: 1, pending: 1}, {name: "%4$s", partialFilterExpression: {pending: {$gte: 0}}});
+    db["%1$s"].createIndex({relay_held: 1, pending: 1}, {name: "%5$s", partialFilterExpression: {relay_held: true}});
+    db["%1$s"].createIndex({expires_at: 1}, {name: "%3$s", sparse: true, expireAfterSeconds: 0});
+    db["%1$s"].createIndex({created_at: 1}, {name: "%6$s", partialFilterExpression: {pending: {$gte: 0}}});
+    db.runCommand({collMod: "%1$s", %7$s});
+    db.createCollection("%1$s_counters");
+    db["%1$s_state"].updateOne({_id: "state"}, {$setOnInsert: {version: 0, text: ""}}, {upsert: true});
+    """
         .formatted(
             name, PENDING.name, EXPIRY_INDEX, POLL.name, HELD.name, AGE.name, Validator.OPTIONS);
   }

@@ -79,9 +79,8 @@ public final class MongoProvider extends DocumentProvider {
     return MongoClientSettings.builder()
         .dnsClient(dns)
         .applicationName("outbox-connect")
-        .applyToClusterSettings(
-            cluster ->
-                cluster.serverSelectionTimeout(Math.min(millis, 15_000), TimeUnit.MILLISECONDS))
+        .applyToClusterSettings(cluster ->
+            cluster.serverSelectionTimeout(Math.min(millis, 15_000), TimeUnit.MILLISECONDS))
         .applyToSocketSettings(socket -> socket.readTimeout(millis, TimeUnit.MILLISECONDS))
         .applyConnectionString(url)
         .readPreference(ReadPreference.primary())

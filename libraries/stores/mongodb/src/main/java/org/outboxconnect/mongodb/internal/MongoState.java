@@ -55,25 +55,20 @@ abstract class MongoState extends MongoOutboxCollections implements EventCollect
       return state.replaceOne(unchanged, replacement).getMatchedCount() > 0;
     }
     try (ClientSession session = client.startSession()) {
-      return session.withTransaction(
-          () -> {
-            if (state.replaceOne(session, unchanged, replacement).getMatchedCount() == 0) {
-              return false;
-            }
-            entries.forEach(
-                (name, text) -> {
-                  if (text.isEmpty()) {
-                    state.deleteOne(session, eq(name));
-                  } else {
-                    state.replaceOne(
-                        session,
-                        eq(name),
-                        new Document(TEXT, text),
-                        new ReplaceOptions().upsert(true));
-                  }
-                });
-            return true;
-          });
+      return session.withTransaction(() -> {
+        if (state.replaceOne(session, unchanged, replacement).getMatchedCount() == 0) {
+          return false;
+        }
+        entries.forEach((name, text) -> {
+          if (text.isEmpty()) {
+            state.deleteOne(session, eq(name));
+          } else {
+            state.replaceOne(
+                session, eq(name), new Document(TEXT, text), new ReplaceOptions().upsert(true));
+          }
+        });
+        return true;
+      });
     }
   }
 

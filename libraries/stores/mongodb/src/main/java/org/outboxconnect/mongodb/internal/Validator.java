@@ -23,13 +23,14 @@ record Validator(MongoDatabase database, String collection) {
 
   static final String OPTIONS =
       """
-    validationLevel: "moderate", validator: {$jsonSchema: {title: "%s", anyOf: [
-      {required: ["aggregate_type", "aggregate_id", "event_type", "sequence", "payload", "pending", "created_at"], properties: {
-        _id: {bsonType: ["string", "binData"], pattern: "^%s$"},
-        aggregate_type: {bsonType: "string"}, aggregate_id: {bsonType: "string"}, event_type: {bsonType: "string"},
-        payload: {bsonType: "string"}, headers: {bsonType: ["string", "null"]}, created_at: {bsonType: "date"},
-        sequence: {bsonType: "number", minimum: 1, multipleOf: 1}, pending: {bsonType: "number", minimum: 0, maximum: 63, multipleOf: 1}}},
-      {required: ["published_at"], properties: {published_at: {bsonType: "date"}}}]}}"""
+      validationLevel: "moderate", validator: {$jsonSchema: {title: "%s", anyOf: [
+        {required: ["aggregate_type", "aggregate_id", "event_type", "sequence", "payload", "pending", "created_at"], properties: {
+          _id: {bsonType: ["string", "binData"], pattern: "^%s$"},
+          aggregate_type: {bsonType: "string"}, aggregate_id: {bsonType: "string"}, event_type: {bsonType: "string"},
+          payload: {bsonType: "string"}, headers: {bsonType: ["string", "null"]}, created_at: {bsonType: "date"},
+          sequence: {bsonType: "number", minimum: 1, multipleOf: 1}, pending: {bsonType: "number", minimum: 0, maximum: 63, multipleOf: 1}}},
+        {required: ["published_at"], properties: {published_at: {bsonType: "date"}}}]}}\
+      """
           .formatted(TITLE, StoredForm.UUID_FORM);
 
   /**

@@ -18,10 +18,9 @@ import org.outboxconnect.relay.store.StoreSettings;
 
 class MongoProviderTest {
   private final MongoProvider provider =
-      new MongoProvider(
-          (name, type) -> {
-            throw new DnsException("SERVFAIL", null);
-          });
+      new MongoProvider((name, type) -> {
+        throw new DnsException("SERVFAIL", null);
+      });
 
   @Test
   void should_retry_when_dns_fails_at_the_start() {

@@ -60,11 +60,10 @@ final class PoolEndpoint implements Endpoint {
       return;
     }
     FutureTask<Boolean> borrowed =
-        new FutureTask<>(
-            () -> {
-              dataSource.getConnection().close();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          dataSource.getConnection().close();
+          return true;
+        });
     Daemons.named("outbox-relay-pool-check").newThread(borrowed).start();
     try {
       hasSpare = borrowed.get(SPARE_SECONDS, TimeUnit.SECONDS);

@@ -163,38 +163,37 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public Optional<Batch> read(Query query) throws StoreException {
-    return call(
-        () -> {
-          if (System.nanoTime() - nextCheckNanos >= 0) {
-            verify();
-            if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              // Read from the first position again. That finds old rows that have become
-              // unpublished again because someone cleared their published_at. It also finds new
-              // rows that got a low position because someone lowered the sequence with setval,
-              // which the relay cannot always detect.
-              scan.rewind();
-            }
-            nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
-          }
-          if (store.settings.listens()) {
-            // Discard the received notifications, so that they do not accumulate in the driver.
-            // They are not needed, because the following query sees the events that they announce.
-            connection.unwrap(PGConnection.class).getNotifications();
-          }
-          Optional<Batch> batch = scan.read(query);
-          // Suppose that event A was parked, and that an operator has just made it ready to be
-          // sent, for example by correcting its aggregate. This read may have begun after A's
-          // position. The batch could then lack A, but contain events that must follow A. So if an
-          // operator has resolved a parked event, discard the batch, and read again from the first
-          // position.
-          if (batch.isPresent()
-              && !batch.get().rows().isEmpty()
-              && parked.hasNewlyResolved(query.waiting().keySet())) {
-            scan.rescan();
-            return Optional.empty();
-          }
-          return batch;
-        });
+    return call(() -> {
+      if (System.nanoTime() - nextCheckNanos >= 0) {
+        verify();
+        if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
+          // Read from the first position again. That finds old rows that have become
+          // unpublished again because someone cleared their published_at. It also finds new
+          // rows that got a low position because someone lowered the sequence with setval,
+          // which the relay cannot always detect.
+          scan.rewind();
+        }
+        nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
+      }
+      if (store.settings.listens()) {
+        // Discard the received notifications, so that they do not accumulate in the driver.
+        // They are not needed, because the following query sees the events that they announce.
+        connection.unwrap(PGConnection.class).getNotifications();
+      }
+      Optional<Batch> batch = scan.read(query);
+      // Suppose that event A was parked, and that an operator has just made it ready to be
+      // sent, for example by correcting its aggregate. This read may have begun after A's
+      // position. The batch could then lack A, but contain events that must follow A. So if an
+      // operator has resolved a parked event, discard the batch, and read again from the first
+      // position.
+      if (batch.isPresent()
+          && !batch.get().rows().isEmpty()
+          && parked.hasNewlyResolved(query.waiting().keySet())) {
+        scan.rescan();
+        return Optional.empty();
+      }
+      return batch;
+    });
   }
 
   @Override
@@ -333,17 +332,16 @@ public final class PostgresSession implements StoreSession {
    * problem better.
    */
   private <T> T call(Operation<T> operation) throws StoreException {
-    return translated(
-        () -> {
-          try {
-            return operation.run();
-          } catch (SQLException e) {
-            if (Problem.concernsTable(e)) {
-              verify();
-            }
-            throw e;
-          }
-        });
+    return translated(() -> {
+      try {
+        return operation.run();
+      } catch (SQLException e) {
+        if (Problem.concernsTable(e)) {
+          verify();
+        }
+        throw e;
+      }
+    });
   }
 
   private static <T> T translated(Operation<T> operation) throws StoreException {

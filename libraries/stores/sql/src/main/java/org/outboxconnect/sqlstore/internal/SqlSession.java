@@ -157,11 +157,10 @@ final class SqlSession implements StoreSession {
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
     if ((confirm || !events.isEmpty())
-        && !call(
-            sql -> {
-              markPublished(sql, events);
-              return !confirm || lease.owns(sql, owned.size());
-            })) {
+        && !call(sql -> {
+          markPublished(sql, events);
+          return !confirm || lease.owns(sql, owned.size());
+        })) {
       throw expired();
     }
   }

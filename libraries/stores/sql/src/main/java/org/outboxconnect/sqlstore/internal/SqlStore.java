@@ -111,16 +111,15 @@ final class SqlStore implements OutboxStore {
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return database.call(
-            sql -> {
-              List<Finding> findings = installation.check(sql);
-              for (Finding finding : findings) {
-                if (finding.rule().equals(Sql.READ_ONLY_RULE)) {
-                  throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
-                }
-              }
-              return findings;
-            });
+        return database.call(sql -> {
+          List<Finding> findings = installation.check(sql);
+          for (Finding finding : findings) {
+            if (finding.rule().equals(Sql.READ_ONLY_RULE)) {
+              throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
+            }
+          }
+          return findings;
+        });
       } catch (SQLException e) {
         if (attempt == CONNECTION_ATTEMPTS || SqlFailure.of(e) != SqlFailure.READ_ONLY) {
           throw failureOf(e);
@@ -173,16 +172,15 @@ final class SqlStore implements OutboxStore {
 
   @Override
   public void writeErrors() {
-    pending.write(
-        byTable -> {
-          for (PendingErrors.Counts counts : byTable.values()) {
-            updateState(
-                sql ->
-                    "publish_errors = publish_errors + ?, last_error = ?, last_error_at = "
-                        + sql.dialect().nowMicros(),
-                List.of(counts.errors(), counts.cause()));
-          }
-        });
+    pending.write(byTable -> {
+      for (PendingErrors.Counts counts : byTable.values()) {
+        updateState(
+            sql ->
+                "publish_errors = publish_errors + ?, last_error = ?, last_error_at = "
+                    + sql.dialect().nowMicros(),
+            List.of(counts.errors(), counts.cause()));
+      }
+    });
   }
 
   @Override
@@ -192,12 +190,11 @@ final class SqlStore implements OutboxStore {
 
   @Override
   public Optional<String> lastPost() throws StoreException {
-    return call(
-            sql ->
-                sql.query(
-                    "SELECT host_message FROM %s WHERE host_message IS NOT NULL"
-                        .formatted(table.with("state")),
-                    row -> row.getString(1)))
+    return call(sql ->
+            sql.query(
+                "SELECT host_message FROM %s WHERE host_message IS NOT NULL"
+                    .formatted(table.with("state")),
+                row -> row.getString(1)))
         .stream()
         .findFirst();
   }
@@ -205,15 +202,12 @@ final class SqlStore implements OutboxStore {
   private void updateState(Function<Sql, String> assignments, List<?> parameters)
       throws StoreException {
     Table state = table.with("state");
-    call(
-        sql -> {
-          if (sql.number("SELECT id FROM " + state).isEmpty()) {
-            sql.insertIfAbsent(
-                "INSERT INTO %s (id, publish_errors) VALUES (1, 0)".formatted(state));
-          }
-          return sql.update(
-              "UPDATE %s SET %s".formatted(state, assignments.apply(sql)), parameters);
-        });
+    call(sql -> {
+      if (sql.number("SELECT id FROM " + state).isEmpty()) {
+        sql.insertIfAbsent("INSERT INTO %s (id, publish_errors) VALUES (1, 0)".formatted(state));
+      }
+      return sql.update("UPDATE %s SET %s".formatted(state, assignments.apply(sql)), parameters);
+    });
   }
 
   @Override

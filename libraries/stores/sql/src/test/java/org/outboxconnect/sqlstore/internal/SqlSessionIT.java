@@ -168,10 +168,9 @@ class SqlSessionIT {
       sql.update(
           "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES "
               + IntStream.range(0, count)
-                  .mapToObj(
-                      n ->
-                          "('%s', 'order', '%s', 'A', '%s')"
-                              .formatted(UUID.randomUUID(), aggregateId.apply(n), payload.apply(n)))
+                  .mapToObj(n ->
+                      "('%s', 'order', '%s', 'A', '%s')"
+                          .formatted(UUID.randomUUID(), aggregateId.apply(n), payload.apply(n)))
                   .collect(Collectors.joining(", ")));
     }
 

@@ -135,11 +135,10 @@ public final class Overview {
     return status.servers().stream()
         .filter(server -> server.server().equals(finding.subject().server()))
         .flatMap(server -> Stream.ofNullable(server.look()))
-        .map(
-            look ->
-                look.commands()
-                    .in(finding.slot() == null ? null : finding.slot().assessment().sample())
-                    .database())
+        .map(look ->
+            look.commands()
+                .in(finding.slot() == null ? null : finding.slot().assessment().sample())
+                .database())
         .findFirst()
         .orElse("");
   }

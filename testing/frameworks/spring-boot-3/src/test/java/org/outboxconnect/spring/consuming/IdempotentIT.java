@@ -56,9 +56,8 @@ class IdempotentIT {
       factory.setConsumerFactory(consumers);
       factory.getContainerProperties().setAckMode(AckMode.MANUAL_IMMEDIATE);
       DefaultErrorHandler errors = new DefaultErrorHandler();
-      errors.setRetryListeners(
-          (record, failure, attempt) ->
-              UNCOMMITTED.add(record.offset() - committed("manual", record.topic())));
+      errors.setRetryListeners((record, failure, attempt) ->
+          UNCOMMITTED.add(record.offset() - committed("manual", record.topic())));
       factory.setCommonErrorHandler(errors);
       return factory;
     }
@@ -166,10 +165,9 @@ class IdempotentIT {
             record("readings", "b", "2"),
             record("readings", "c", "bad"),
             record("readings", "d", "3"))
-        .forEach(
-            record -> {
-              var unused = producer.send(record);
-            });
+        .forEach(record -> {
+          var unused = producer.send(record);
+        });
     producer.flush();
 
     assertThat(effects("meters", "readings", 5)).containsExactly("a1", "b2", "d3");

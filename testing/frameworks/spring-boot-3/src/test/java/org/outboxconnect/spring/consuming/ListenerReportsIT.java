@@ -121,10 +121,8 @@ class ListenerReportsIT {
   private static void hangs(ConfigurableApplicationContext app, Topics topics, CapturedOutput log)
       throws Exception {
     topics.send(DOORS, "Opened", "hangs");
-    WAIT.until(
-        () ->
-            health(app).contains("has been running")
-                && log.getAll().contains("CountDownLatch.await"));
+    WAIT.until(() ->
+        health(app).contains("has been running") && log.getAll().contains("CountDownLatch.await"));
     assertThat(app.getBean(MeterRegistry.class).get("outbox.inbox.handler.running").gauge().value())
         .isPositive();
     app.getBean(DoorListeners.class).release.countDown();

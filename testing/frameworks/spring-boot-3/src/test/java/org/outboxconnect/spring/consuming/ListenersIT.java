@@ -107,14 +107,13 @@ class ListenersIT {
         .hasSize(20);
     assertThat(app.getBean(ConsumerStates.class).running())
         .isEqualTo(Map.of("shipping", true, "billing", true));
-    WAIT.until(
-        () ->
-            app.getBean(MeterRegistry.class)
-                    .get("outbox.inbox.messages")
-                    .tags("consumer", "shipping", "outcome", "first_time")
-                    .counter()
-                    .count()
-                >= 20);
+    WAIT.until(() ->
+        app.getBean(MeterRegistry.class)
+                .get("outbox.inbox.messages")
+                .tags("consumer", "shipping", "outcome", "first_time")
+                .counter()
+                .count()
+            >= 20);
   }
 
   @Test

@@ -178,9 +178,8 @@ class TenantsIT {
       assertThat(query(first, "SELECT reason FROM inbox_parked")).isEmpty();
       TENANT.set("a");
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
       assertThat(query(first, "SELECT headers ->> 'tenant' FROM outbox")).containsExactly("a");
     } finally {
       TENANT.remove();
@@ -230,19 +229,16 @@ class TenantsIT {
       for (String tenant : List.of("a", "b")) {
         TENANT.set(tenant);
         app.getBean(TransactionTemplate.class)
-            .executeWithoutResult(
-                status ->
-                    app.getBean(Outbox.class)
-                        .publish(OutboxEvent.of("tenant", tenant, "Any", "{}")));
+            .executeWithoutResult(status ->
+                app.getBean(Outbox.class).publish(OutboxEvent.of("tenant", tenant, "Any", "{}")));
         TENANT.remove();
       }
 
       WAIT.until(() -> topics.keys("tenant.events").containsAll(List.of("a", "b")));
-      WAIT.untilAsserted(
-          () ->
-              assertThat(Servers.health(app))
-                  .contains("relayTenantProblems={uninstalled=Cannot relay")
-                  .doesNotContain("replica=", " b=", "does not relay them"));
+      WAIT.untilAsserted(() ->
+          assertThat(Servers.health(app))
+              .contains("relayTenantProblems={uninstalled=Cannot relay")
+              .doesNotContain("replica=", " b=", "does not relay them"));
     }
   }
 

@@ -123,11 +123,10 @@ class OutboxTesterIT {
   void should_see_order_placed_although_a_relay_has_deleted_its_row() {
     transaction.executeWithoutResult(
         status -> outbox.publishAll(List.of(placed, new OrderPaid(placed.orderId()))));
-    transaction.executeWithoutResult(
-        status -> {
-          outbox.publish(new OrderPlaced("rolled-back", BigDecimal.ONE, Instant.now()));
-          status.setRollbackOnly();
-        });
+    transaction.executeWithoutResult(status -> {
+      outbox.publish(new OrderPlaced("rolled-back", BigDecimal.ONE, Instant.now()));
+      status.setRollbackOnly();
+    });
     assertThat(jdbc.update("DELETE FROM outbox WHERE aggregate_id = ?", placed.orderId()))
         .isPositive();
 
@@ -186,10 +185,9 @@ class OutboxTesterIT {
       tester.deliverTwice(event);
     }
     assertThat(jdbc.update("DELETE FROM shipments WHERE order_id = ?", large.orderId())).isOne();
-    assertThatThrownBy(
-            () ->
-                transaction.executeWithoutResult(
-                    status -> outbox.publish(new OrderPaid("x".repeat(2100)))))
+    assertThatThrownBy(() ->
+            transaction.executeWithoutResult(
+                status -> outbox.publish(new OrderPaid("x".repeat(2100)))))
         .hasMessageContaining("limit of 2048");
   }
 

@@ -152,9 +152,8 @@ public final class RecordComparison {
   public void assertSame() {
     List<ConsumerRecord<byte[], byte[]>> relayed = read(topic);
     assertThat(relayed)
-        .allSatisfy(
-            record ->
-                assertThat(record.headers()).last().extracting(Header::key).isEqualTo("eventId"));
+        .allSatisfy(record ->
+            assertThat(record.headers()).last().extracting(Header::key).isEqualTo("eventId"));
     assertThat(byKey(relayed, 1)).isEqualTo(byKey(read(direct()), 0));
   }
 

@@ -69,15 +69,14 @@ public final class SimulatedConnector {
   /** Connect has started a task with these settings. */
   public void answer(Map<String, String> settings) {
     RestartAnswer.of(settings, 0)
-        .ifPresent(
-            answer ->
-                messages.add(
-                    new Message(
-                        Resending.ofAnswer(ticker),
-                        () -> {
-                          restart.take(answer);
-                          return true;
-                        })));
+        .ifPresent(answer ->
+            messages.add(
+                new Message(
+                    Resending.ofAnswer(ticker),
+                    () -> {
+                      restart.take(answer);
+                      return true;
+                    })));
   }
 
   /** The workers that were sending have ended. */

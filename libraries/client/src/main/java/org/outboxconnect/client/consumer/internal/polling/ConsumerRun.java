@@ -94,12 +94,11 @@ public final class ConsumerRun {
   private boolean connectAndPoll() {
     try (Worker started = new Worker(settings);
         Consumer<byte[], byte[]> consumer =
-            whenResolved(
-                () ->
-                    new KafkaConsumer<>(
-                        settings.kafka().consumer(),
-                        new ByteArrayDeserializer(),
-                        new ByteArrayDeserializer()));
+            whenResolved(() ->
+                new KafkaConsumer<>(
+                    settings.kafka().consumer(),
+                    new ByteArrayDeserializer(),
+                    new ByteArrayDeserializer()));
         TopicIdentities identities = whenResolved(() -> new TopicIdentities(settings))) {
       worker = started;
       PollLoop loop = new PollLoop(settings, consumer, identities, started, closing);

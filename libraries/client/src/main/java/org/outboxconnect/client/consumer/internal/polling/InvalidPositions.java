@@ -54,15 +54,14 @@ final class InvalidPositions {
             : Map.of();
     report
         .offsetOutOfRangePartitions()
-        .forEach(
-            (partition, position) -> {
-              OffsetAndMetadata end = ends.get(partition);
-              problems.putIfAbsent(
-                  partition,
-                  end == null
-                      ? new OutOfRange(position, report, System.nanoTime())
-                      : new Truncated(end.offset()));
-            });
+        .forEach((partition, position) -> {
+          OffsetAndMetadata end = ends.get(partition);
+          problems.putIfAbsent(
+              partition,
+              end == null
+                  ? new OutOfRange(position, report, System.nanoTime())
+                  : new Truncated(end.offset()));
+        });
     // A recreated topic causes the same reports, so check the topics' IDs before anything else.
     identities.expire();
   }

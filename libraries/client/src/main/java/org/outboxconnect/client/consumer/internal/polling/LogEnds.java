@@ -46,12 +46,10 @@ final class LogEnds {
    * from time to time.
    */
   void report(Map<TopicPartition, Long> positions) {
-    positions.forEach(
-        (each, position) ->
-            Assignment.ifAssigned(
-                each,
-                () ->
-                    worker.noteLogEnd(each, () -> position + consumer.currentLag(each).orElse(0))));
+    positions.forEach((each, position) ->
+        Assignment.ifAssigned(
+            each,
+            () -> worker.noteLogEnd(each, () -> position + consumer.currentLag(each).orElse(0))));
     Set<TopicPartition> waiting = worker.partitionsWithOutage();
     if (settings.parallelKeys() > 0 && !waiting.isEmpty() && System.nanoTime() - dueAt >= 0) {
       dueAt = System.nanoTime() + INTERVAL.toNanos();

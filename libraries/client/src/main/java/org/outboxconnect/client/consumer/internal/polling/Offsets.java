@@ -145,12 +145,11 @@ final class Offsets {
    */
   Set<TopicPartition> mirrored() {
     Set<TopicPartition> mirrored = new HashSet<>();
-    cursors.forEach(
-        (partition, cursor) -> {
-          if (cursor.isMirrored()) {
-            mirrored.add(partition);
-          }
-        });
+    cursors.forEach((partition, cursor) -> {
+      if (cursor.isMirrored()) {
+        mirrored.add(partition);
+      }
+    });
     return mirrored;
   }
 

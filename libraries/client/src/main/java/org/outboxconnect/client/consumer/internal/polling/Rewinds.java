@@ -88,13 +88,12 @@ final class Rewinds {
     Map<TopicPartition, Long> ends = new HashMap<>();
     invalid
         .problems()
-        .forEach(
-            (partition, problem) -> {
-              if (problem instanceof Truncated truncated
-                  && offsets.cursor(partition).filter(Cursor::isSettled).isPresent()) {
-                ends.put(partition, truncated.end());
-              }
-            });
+        .forEach((partition, problem) -> {
+          if (problem instanceof Truncated truncated
+              && offsets.cursor(partition).filter(Cursor::isSettled).isPresent()) {
+            ends.put(partition, truncated.end());
+          }
+        });
     return ends;
   }
 

@@ -66,12 +66,11 @@ final class StartPolicy {
     partitions.forEach(partition -> times.put(partition, epochMillis));
     consumer
         .offsetsForTimes(times, LOOKUP_TIMEOUT)
-        .forEach(
-            (partition, first) -> {
-              if (first != null) {
-                starts.put(partition, first.offset());
-              }
-            });
+        .forEach((partition, first) -> {
+          if (first != null) {
+            starts.put(partition, first.offset());
+          }
+        });
     starts.forEach((each, start) -> Assignment.ifAssigned(each, () -> consumer.seek(each, start)));
   }
 }

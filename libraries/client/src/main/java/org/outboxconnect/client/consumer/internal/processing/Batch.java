@@ -96,14 +96,13 @@ public final class Batch {
     mirrored.forEach(each -> mirroredCheckpoints.put(each, checkpoints.getOrDefault(each, 0L)));
     this.positions = Map.copyOf(positions);
     this.checkpoints = new HashMap<>(checkpoints);
-    polled.forEach(
-        (partition, own) -> {
-          long first = own.get(0).offset();
-          records.addAll(own);
-          unread.put(partition, first);
-          ranges.put(partition, new Range(first, own.get(own.size() - 1).offset() + 1));
-          this.checkpoints.put(partition, Math.min(first, checkpoints.getOrDefault(partition, 0L)));
-        });
+    polled.forEach((partition, own) -> {
+      long first = own.get(0).offset();
+      records.addAll(own);
+      unread.put(partition, first);
+      ranges.put(partition, new Range(first, own.get(own.size() - 1).offset() + 1));
+      this.checkpoints.put(partition, Math.min(first, checkpoints.getOrDefault(partition, 0L)));
+    });
   }
 
   /** The polled records, in the order of each partition. */
@@ -214,13 +213,12 @@ public final class Batch {
 
   /** Reports that all records before these offsets are settled. */
   public void finished(Map<TopicPartition, Long> ends) {
-    ends.forEach(
-        (partition, end) -> {
-          boolean isComplete = end == requireNonNull(ranges.get(partition)).end();
-          long next = isComplete ? position(partition) : end;
-          report(partition, next, end);
-          continueAt(partition, next);
-        });
+    ends.forEach((partition, end) -> {
+      boolean isComplete = end == requireNonNull(ranges.get(partition)).end();
+      long next = isComplete ? position(partition) : end;
+      report(partition, next, end);
+      continueAt(partition, next);
+    });
   }
 
   /** Reports the offset that may be committed for a partition, and its checkpoint. */
@@ -297,13 +295,12 @@ public final class Batch {
    */
   public Map<TopicPartition, Long> taken() {
     Map<TopicPartition, Long> ends = new HashMap<>();
-    ranges.forEach(
-        (partition, range) -> {
-          long end = unread.getOrDefault(partition, range.end());
-          if (end > range.first()) {
-            ends.put(partition, end);
-          }
-        });
+    ranges.forEach((partition, range) -> {
+      long end = unread.getOrDefault(partition, range.end());
+      if (end > range.first()) {
+        ends.put(partition, end);
+      }
+    });
     return ofAssigned(ends);
   }
 

@@ -257,12 +257,11 @@ public final class RecordProcessor {
       List<DeadLetter> rejected, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
     List<DeadLetter> letters = rejected.stream().map(this::claimId).toList();
     topic.send(letters, stop);
-    database.execute(
-        tables -> {
-          tables.parked().insert(letters);
-          tables.attempts().delete(letters.stream().map(DeadLetter::record).toList());
-          makeDurable.on(tables);
-        });
+    database.execute(tables -> {
+      tables.parked().insert(letters);
+      tables.attempts().delete(letters.stream().map(DeadLetter::record).toList());
+      makeDurable.on(tables);
+    });
     for (DeadLetter letter : letters) {
       RecordPosition position = letter.record().position();
       LOG.log(

@@ -220,13 +220,12 @@ public final class Redrive {
         "%s failed again during the redrive: %s%s"
             .formatted(record.position(), error, Failures.trace(record)),
         settings.failures().loggable(failure.reason()));
-    database.execute(
-        tables -> {
-          Optional<RecordPosition> row = tables.parked().lock(record);
-          if (row.isPresent()) {
-            tables.parked().fail(row.get(), error);
-          }
-        });
+    database.execute(tables -> {
+      Optional<RecordPosition> row = tables.parked().lock(record);
+      if (row.isPresent()) {
+        tables.parked().fail(row.get(), error);
+      }
+    });
   }
 
   private enum Outcome {

@@ -75,14 +75,13 @@ final class KafkaFacts {
     // Read the end offsets last, so that no committed offset that was read above is beyond them.
     Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
     return partitions.stream()
-        .map(
-            partition ->
-                new PartitionOffsets(
-                    partition.partition(),
-                    of(partition, starts),
-                    of(partition, ends),
-                    optional(committed.getOrDefault(partition, -1L)),
-                    optional(of(partition, young))))
+        .map(partition ->
+            new PartitionOffsets(
+                partition.partition(),
+                of(partition, starts),
+                of(partition, ends),
+                optional(committed.getOrDefault(partition, -1L)),
+                optional(of(partition, young))))
         .toList();
   }
 
@@ -106,13 +105,12 @@ final class KafkaFacts {
       return Map.of();
     }
     Map<TopicPartition, Long> committed = new HashMap<>();
-    found.forEach(
-        (partition, offset) -> {
-          // The offset is null if the group has committed nothing for the partition.
-          if (offset != null) {
-            committed.put(partition, offset.offset());
-          }
-        });
+    found.forEach((partition, offset) -> {
+      // The offset is null if the group has committed nothing for the partition.
+      if (offset != null) {
+        committed.put(partition, offset.offset());
+      }
+    });
     return committed;
   }
 

@@ -124,10 +124,9 @@ final class Redelivery {
                 days(terms.margin()),
                 life.map(most -> "for up to " + days(most)).orElse("forever"),
                 topic.settings().describe()),
-        life.map(
-                    most ->
-                        "keep inbox rows for %s, or shorten the topic's"
-                            .formatted(days(most.plus(terms.margin()))))
+        life.map(most ->
+                "keep inbox rows for %s, or shorten the topic's"
+                    .formatted(days(most.plus(terms.margin()))))
                 .orElse("shorten the topic's")
             + " retention; call acceptOffsetsSetBack() if the offsets of this group will"
             + " never be reset");

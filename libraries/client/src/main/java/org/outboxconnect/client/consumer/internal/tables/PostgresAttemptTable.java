@@ -32,7 +32,8 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows, boolean isOfCall
         ON CONFLICT (consumer, topic, partition, record_offset) DO UPDATE
           SET attempts = known.attempts + 1, error = NULL, last_at = excluded.last_at
         RETURNING attempts)
-      SELECT started.attempts, before.error FROM started LEFT JOIN before ON true""";
+      SELECT started.attempts, before.error FROM started LEFT JOIN before ON true\
+      """;
 
   private static final String FAIL =
       """
@@ -41,7 +42,8 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows, boolean isOfCall
       VALUES (?, ?, ?, ?, 1, ?)
       ON CONFLICT (consumer, topic, partition, record_offset) DO UPDATE
         SET error = excluded.error, last_at = excluded.last_at
-      RETURNING attempts""";
+      RETURNING attempts\
+      """;
 
   // Subtracts one attempt from the count, and deletes the row if that was the only attempt.
   private static final String CANCEL =
@@ -50,7 +52,8 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows, boolean isOfCall
         DELETE FROM inbox_attempt
         WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts = 1)
       UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
-      WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
+      WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1\
+      """;
 
   // Deletes the record's row, and the rows of other messages that had this offset before the topic
   // was recreated.
@@ -58,13 +61,15 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows, boolean isOfCall
       """
       DELETE FROM inbox_attempt
       WHERE consumer = ? AND split_part(topic, '/', 1) = split_part(?, '/', 1)
-        AND partition = ? AND record_offset = ?""";
+        AND partition = ? AND record_offset = ?\
+      """;
 
   private static final String ALL =
       """
       SELECT split_part(topic, '/', 1), partition, record_offset, split_part(topic, '/', 2),
         attempts, error
-      FROM inbox_attempt WHERE consumer = ?""";
+      FROM inbox_attempt WHERE consumer = ?\
+      """;
 
   @Override
   public RetryState start(Received record, int crashes) throws SQLException {

@@ -29,7 +29,8 @@ final class PostgresParkedTable extends ParkedTable {
       FROM stale
       WHERE (parked.consumer, parked.topic, parked.partition) = (stale.consumer, stale.topic, stale.partition)
         AND parked.record_offset >= 0
-        AND (parked.record_offset >= stale.record_offset OR parked.parked_at <= stale.parked_at)"""
+        AND (parked.record_offset >= stale.record_offset OR parked.parked_at <= stale.parked_at)\
+      """
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
@@ -77,13 +78,15 @@ final class PostgresParkedTable extends ParkedTable {
             SELECT * FROM inbox_parked
             WHERE consumer = ? AND topic = batch.topic AND partition = batch.partition
               AND record_offset >= batch.first AND record_offset < batch.after
-            OFFSET 0) AS parked""";
+            OFFSET 0) AS parked\
+          """;
 
   private static final String INSERT =
       """
       INSERT INTO inbox_parked (consumer, topic, partition, record_offset, message_key, message_id,
         reason, error, attempts)
-      VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?) ON CONFLICT DO NOTHING""";
+      VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?) ON CONFLICT DO NOTHING\
+      """;
 
   private static final String WHERE_KEY =
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
@@ -113,7 +116,8 @@ final class PostgresParkedTable extends ParkedTable {
               = (wanted.consumer, wanted.topic, wanted.partition, wanted.record_offset + base)
             AND (message_id IS NOT DISTINCT FROM ?::uuid OR message_id IS NOT DISTINCT FROM ?::uuid)
           FOR UPDATE) AS parked
-      LIMIT 1"""
+      LIMIT 1\
+      """
           .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
   /**
@@ -126,9 +130,10 @@ final class PostgresParkedTable extends ParkedTable {
   private static final String EARLIER =
       WITH_FIRSTS
           + """
-      SELECT 1 FROM firsts AS own
-      WHERE own.partition = ? AND (own.record_offset < ?
-        OR own.parked_at > (SELECT min(parked_at) FROM firsts))""";
+          SELECT 1 FROM firsts AS own
+          WHERE own.partition = ? AND (own.record_offset < ?
+            OR own.parked_at > (SELECT min(parked_at) FROM firsts))\
+          """;
 
   private static final String DELETE = "DELETE FROM inbox_parked" + WHERE_KEY;
 
@@ -140,7 +145,8 @@ final class PostgresParkedTable extends ParkedTable {
   private static final String ID_OWNERS =
       """
       SELECT message_id, message_key FROM inbox_parked
-      WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' LIMIT ?""";
+      WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' LIMIT ?\
+      """;
 
   private final PostgresSql sql;
 

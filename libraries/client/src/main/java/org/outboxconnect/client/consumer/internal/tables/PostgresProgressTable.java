@@ -50,7 +50,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
             run = excluded.run, started_at = excluded.started_at)
       SELECT topic, partition, finished_to, started_to, previous_run, interrupted,
         EXISTS (SELECT FROM inbox_parked)
-      FROM previous""";
+      FROM previous\
+      """;
 
   // Advances finished_to, the offset up to which a partition's records are finished. The statement
   // also makes the commit wait for a WAL flush, by turning synchronous_commit on if it is off. Even
@@ -66,7 +67,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         AS done (topic, partition, finished_to, checkpoint)
       WHERE known.consumer = ? AND known.topic = done.topic AND known.partition = done.partition
         AND known.finished_to >= done.checkpoint
-      RETURNING %s"""
+      RETURNING %s\
+      """
           .formatted(PostgresBackend.DURABLE_COMMIT);
 
   private static final String CANCEL =
@@ -74,14 +76,16 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
       UPDATE inbox_progress AS known SET started_to = known.finished_to
       FROM unnest(?::text[], ?::int4[]) AS begun (topic, partition)
       WHERE known.consumer = ? AND known.run BETWEEN ?::uuid AND ?::uuid
-        AND known.topic = begun.topic AND known.partition = begun.partition""";
+        AND known.topic = begun.topic AND known.partition = begun.partition\
+      """;
 
   private static final String MARK =
       """
       UPDATE inbox_progress AS known
       SET started_to = greatest(known.finished_to, marked.started_to), run = ?::uuid, started_at = now()
       FROM unnest(?::text[], ?::int4[], ?::int8[]) AS marked (topic, partition, started_to)
-      WHERE known.consumer = ? AND known.topic = marked.topic AND known.partition = marked.partition""";
+      WHERE known.consumer = ? AND known.topic = marked.topic AND known.partition = marked.partition\
+      """;
 
   // Runs for each record of parallel keys. PostgreSQL scans a small table without its index, so the
   // cheapest condition comes first, and the scan ends at the row.

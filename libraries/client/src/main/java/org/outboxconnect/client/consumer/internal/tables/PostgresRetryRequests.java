@@ -48,7 +48,8 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
         FROM inbox_parked%s'running' GROUP BY 1, 2, 3, 4, 5) AS claimed
       WHERE (later.key_hash, later.consumer, later.topic, later.partition, later.message_key)
           = (claimed.key_hash, claimed.consumer, claimed.topic, claimed.partition, claimed.message_key)
-        AND later.record_offset > claimed.first AND later.reason = 'waits' AND later.retry IS NULL"""
+        AND later.record_offset > claimed.first AND later.reason = 'waits' AND later.retry IS NULL\
+      """
           .formatted(WHERE_OWN);
 
   private static final String COUNT = "SELECT count(*) FROM inbox_parked" + WHERE_OWN + "'running'";

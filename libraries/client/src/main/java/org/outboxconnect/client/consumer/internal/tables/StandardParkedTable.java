@@ -75,9 +75,8 @@ final class StandardParkedTable extends ParkedTable {
    */
   private List<Row> firsts(List<Received> records) throws SQLException {
     Map<String, String> keys = new HashMap<>();
-    records.forEach(
-        record ->
-            ParkedRecords.Key.of(record).ifPresent(key -> keys.put(hash(key.text()), key.text())));
+    records.forEach(record ->
+        ParkedRecords.Key.of(record).ifPresent(key -> keys.put(hash(key.text()), key.text())));
     List<Row> firsts = new ArrayList<>();
     for (List<String> hashes : Sql.chunks(List.copyOf(keys.keySet()), Sql.MAX_LIST)) {
       firsts.addAll(

@@ -94,12 +94,11 @@ public final class ScriptedLoop implements AutoCloseable {
    * that under the consumer protocol, until its network thread has cleared the assignment.
    */
   public void losePartitionsButKeepFetching() {
-    inNextPoll(
-        consumer -> {
-          loop.onPartitionsLost(consumer.assignment());
-          consumer.resume(consumer.assignment());
-          pollsWithRecords.set(0);
-        });
+    inNextPoll(consumer -> {
+      loop.onPartitionsLost(consumer.assignment());
+      consumer.resume(consumer.assignment());
+      pollsWithRecords.set(0);
+    });
   }
 
   /** Makes every request for a position time out, as while a partition has no leader. */

@@ -110,11 +110,10 @@ class RedeliveryModelTest {
         log.readable().stream()
             .filter(entry -> entry.offset() >= position)
             .findFirst()
-            .ifPresent(
-                entry -> {
-                  receivedAt.putIfAbsent(entry.id(), now);
-                  position = entry.offset() + 1;
-                });
+            .ifPresent(entry -> {
+              receivedAt.putIfAbsent(entry.id(), now);
+              position = entry.offset() + 1;
+            });
       }
       if (random.nextInt(4) == 0) {
         committed = position;

@@ -89,9 +89,7 @@ public record Checkup(Thresholds thresholds) {
     }
     List<String> slots = finding.outbox().sample().slots();
     return all.stream()
-        .anyMatch(
-            other ->
-                other.subject().type() == Subject.Type.SLOT
-                    && slots.contains(other.subject().name()));
+        .anyMatch(other ->
+            other.subject().type() == Subject.Type.SLOT && slots.contains(other.subject().name()));
   }
 }

@@ -141,11 +141,10 @@ final class OneTableOutboxes {
     Capture capture = captureOf(relay.slot(), sample);
     return tables.stream()
         .map(table -> table.relayedBy(relay.slot(), relay.publication()))
-        .filter(
-            outbox ->
-                capture == null
-                    || (used.isEmpty() && tables.size() == 1)
-                    || capture.excluding(outbox).isEmpty())
+        .filter(outbox ->
+            capture == null
+                || (used.isEmpty() && tables.size() == 1)
+                || capture.excluding(outbox).isEmpty())
         .toList();
   }
 

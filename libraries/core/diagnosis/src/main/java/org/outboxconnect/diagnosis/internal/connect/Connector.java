@@ -90,10 +90,9 @@ public record Connector(String name, ConnectorModel model, Answer status) {
   public boolean mayHaveAddress(DatabaseUrl url) {
     String host = model.host().replaceAll("[\\[\\]]", "").toLowerCase(Locale.ROOT);
     return url.addresses().stream()
-        .anyMatch(
-            address ->
-                mayEqual(host, address.host().toLowerCase(Locale.ROOT))
-                    && mayEqual(model.port(), address.port()));
+        .anyMatch(address ->
+            mayEqual(host, address.host().toLowerCase(Locale.ROOT))
+                && mayEqual(model.port(), address.port()));
   }
 
   /** Whether the host, port and database in the settings are literally those of the URL. */
@@ -142,12 +141,11 @@ public record Connector(String name, ConnectorModel model, Answer status) {
   /** The connector's tasks. */
   public List<Task> tasks() {
     return status.get("tasks").elements().stream()
-        .map(
-            task ->
-                new Task(
-                    (int) task.number("id"),
-                    task.text("state", UNASSIGNED),
-                    task.text("worker_id", "")))
+        .map(task ->
+            new Task(
+                (int) task.number("id"),
+                task.text("state", UNASSIGNED),
+                task.text("worker_id", "")))
         .toList();
   }
 

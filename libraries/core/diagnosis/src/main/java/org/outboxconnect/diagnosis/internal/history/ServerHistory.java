@@ -147,9 +147,8 @@ public final class ServerHistory implements LagSource {
     slots.keySet().retainAll(sample.slots().stream().map(SlotSample::name).toList());
     sample
         .slots()
-        .forEach(
-            slot ->
-                slots.computeIfAbsent(slot.name(), name -> new SlotHistory()).add(sample, slot));
+        .forEach(slot ->
+            slots.computeIfAbsent(slot.name(), name -> new SlotHistory()).add(sample, slot));
   }
 
   private void addSurroundings(ServerSample sample) {

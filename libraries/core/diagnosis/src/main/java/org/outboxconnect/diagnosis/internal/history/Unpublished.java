@@ -72,11 +72,10 @@ public final class Unpublished {
       return outbox
           .progress()
           .map(RelayStatus::relayDelay)
-          .map(
-              delay ->
-                  slot == null || isOfSlot
-                      ? delay
-                      : Collections.min(List.of(delay, slot.confirmedFlat())));
+          .map(delay ->
+              slot == null || isOfSlot
+                  ? delay
+                  : Collections.min(List.of(delay, slot.confirmedFlat())));
     }
     Optional<Duration> oldestRow = outbox.waiting().value().map(WaitingRows::oldest);
     if (outbox.keepsRows()) {

@@ -28,10 +28,10 @@ final class ServerProbes {
   static ServerIdentity identity(Session session) throws SQLException {
     return session.one(
         """
-      SELECT s.system_identifier, c.timeline_id,
-             (extract(epoch FROM pg_catalog.pg_postmaster_start_time()) * 1000000)::int8 AS started
-      FROM pg_catalog.pg_control_system() AS s, pg_catalog.pg_control_checkpoint() AS c
-      """,
+        SELECT s.system_identifier, c.timeline_id,
+               (extract(epoch FROM pg_catalog.pg_postmaster_start_time()) * 1000000)::int8 AS started
+        FROM pg_catalog.pg_control_system() AS s, pg_catalog.pg_control_checkpoint() AS c
+        """,
         row ->
             new ServerIdentity(
                 row.number("system_identifier"),
@@ -45,20 +45,20 @@ final class ServerProbes {
         byName(
             session,
             """
-      SELECT name, CASE source WHEN 'session' THEN reset_val ELSE setting END AS setting, unit
-      FROM pg_catalog.pg_settings
-      WHERE name IN ('max_slot_wal_keep_size', 'wal_keep_size', 'max_wal_size', 'wal_segment_size',
-                     'wal_level', 'wal_sender_timeout', 'checkpoint_timeout', 'max_replication_slots',
-                     'max_wal_senders', 'logical_decoding_work_mem', 'archive_mode',
-                     'sync_replication_slots', 'synchronized_standby_slots', 'transaction_timeout',
-                     'idle_replication_slot_timeout', 'max_active_replication_origins',
-                     'synchronous_standby_names')
-      UNION ALL
-      SELECT name, setting, NULL
-      FROM unnest('{pg_failover_slots.standby_slot_names, pg_failover_slots.standby_slots_min_confirmed}'::text[]) AS name,
-        pg_catalog.current_setting(name, true) AS setting
-      WHERE setting IS NOT NULL
-      """,
+            SELECT name, CASE source WHEN 'session' THEN reset_val ELSE setting END AS setting, unit
+            FROM pg_catalog.pg_settings
+            WHERE name IN ('max_slot_wal_keep_size', 'wal_keep_size', 'max_wal_size', 'wal_segment_size',
+                           'wal_level', 'wal_sender_timeout', 'checkpoint_timeout', 'max_replication_slots',
+                           'max_wal_senders', 'logical_decoding_work_mem', 'archive_mode',
+                           'sync_replication_slots', 'synchronized_standby_slots', 'transaction_timeout',
+                           'idle_replication_slot_timeout', 'max_active_replication_origins',
+                           'synchronous_standby_names')
+            UNION ALL
+            SELECT name, setting, NULL
+            FROM unnest('{pg_failover_slots.standby_slot_names, pg_failover_slots.standby_slots_min_confirmed}'::text[]) AS name,
+              pg_catalog.current_setting(name, true) AS setting
+            WHERE setting IS NOT NULL
+            """,
             row ->
                 Map.entry(
                     row.text("name"),
@@ -82,11 +82,11 @@ final class ServerProbes {
     return SynchronousStandbys.lacking(session.connection()).isPresent()
         || session.one(
             """
-      SELECT pg_catalog.current_setting('synchronous_standby_names') <> '' AND EXISTS (
-        SELECT FROM pg_catalog.pg_stat_activity
-        WHERE wait_event = 'SyncRep' AND query ~* '^[[:space:]]*(commit|end)[[:>:]]'
-          AND query_start < clock_timestamp() - interval '10 seconds') AS waits
-      """,
+            SELECT pg_catalog.current_setting('synchronous_standby_names') <> '' AND EXISTS (
+              SELECT FROM pg_catalog.pg_stat_activity
+              WHERE wait_event = 'SyncRep' AND query ~* '^[[:space:]]*(commit|end)[[:>:]]'
+                AND query_start < clock_timestamp() - interval '10 seconds') AS waits
+            """,
             row -> row.flag("waits"));
   }
 
@@ -114,14 +114,14 @@ final class ServerProbes {
     return transactions(
         session,
         """
-      SELECT count(*) OVER () AS total, count(*) FILTER (WHERE xact_start IS NULL) OVER () AS hidden,
-             extract(epoch FROM clock_timestamp() - xact_start) AS age, datname AS database,
-             pid || ' ' || coalesce(nullif(application_name, ''), backend_type, '') AS who
-      FROM pg_catalog.pg_stat_activity
-      WHERE backend_xid IS NOT NULL AND pid <> pg_catalog.pg_backend_pid()
-      ORDER BY xact_start
-      LIMIT 1
-      """);
+        SELECT count(*) OVER () AS total, count(*) FILTER (WHERE xact_start IS NULL) OVER () AS hidden,
+               extract(epoch FROM clock_timestamp() - xact_start) AS age, datname AS database,
+               pid || ' ' || coalesce(nullif(application_name, ''), backend_type, '') AS who
+        FROM pg_catalog.pg_stat_activity
+        WHERE backend_xid IS NOT NULL AND pid <> pg_catalog.pg_backend_pid()
+        ORDER BY xact_start
+        LIMIT 1
+        """);
   }
 
   static OpenTransactions prepared(Session session) throws SQLException {
@@ -160,10 +160,10 @@ final class ServerProbes {
     return byName(
         session,
         """
-      SELECT slot_name, spill_bytes, stream_bytes, total_txns,
-             (extract(epoch FROM stats_reset) * 1000000)::int8 AS reset_micros
-      FROM pg_catalog.pg_stat_replication_slots
-      """,
+        SELECT slot_name, spill_bytes, stream_bytes, total_txns,
+               (extract(epoch FROM stats_reset) * 1000000)::int8 AS reset_micros
+        FROM pg_catalog.pg_stat_replication_slots
+        """,
         row ->
             Map.entry(
                 row.text("slot_name"),
@@ -177,12 +177,12 @@ final class ServerProbes {
   static Archiver archiver(Session session) throws SQLException {
     return session.one(
         """
-      SELECT archived_count, failed_count,
-             extract(epoch FROM clock_timestamp() - last_archived_time) AS archived_age,
-             extract(epoch FROM clock_timestamp() - last_failed_time) AS failed_age,
-             (extract(epoch FROM stats_reset) * 1000000)::int8 AS reset_micros
-      FROM pg_catalog.pg_stat_archiver
-      """,
+        SELECT archived_count, failed_count,
+               extract(epoch FROM clock_timestamp() - last_archived_time) AS archived_age,
+               extract(epoch FROM clock_timestamp() - last_failed_time) AS failed_age,
+               (extract(epoch FROM stats_reset) * 1000000)::int8 AS reset_micros
+        FROM pg_catalog.pg_stat_archiver
+        """,
         row ->
             new Archiver(
                 row.number("archived_count"),

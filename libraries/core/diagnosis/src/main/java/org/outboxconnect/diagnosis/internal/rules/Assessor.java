@@ -43,10 +43,9 @@ public record Assessor(
     WalLoad load = WalLoad.ofMinutes(history.minuteBytes());
     Stream<SlotAssessment> present =
         sample.slots().stream()
-            .flatMap(
-                slot ->
-                    history.slot(slot.name()).stream()
-                        .map(moves -> assess(sample, slot, moves, load, history)));
+            .flatMap(slot ->
+                history.slot(slot.name()).stream()
+                    .map(moves -> assess(sample, slot, moves, load, history)));
     Stream<SlotAssessment> absent =
         Stream.concat(
                 expected.stream(),
@@ -69,9 +68,8 @@ public record Assessor(
     Situation situation = situation(sample, slot, moves, load);
     Optional<Duration> lag =
         Optional.ofNullable(slot.isLost() ? null : slot.holds().confirmed())
-            .flatMap(
-                confirmed ->
-                    history.lag(confirmed, sample.position().decodable(), sample.takenAt()));
+            .flatMap(confirmed ->
+                history.lag(confirmed, sample.position().decodable(), sample.takenAt()));
     return new SlotAssessment(
         slot.name(),
         !expected.isEmpty() && situation.isExpected(),

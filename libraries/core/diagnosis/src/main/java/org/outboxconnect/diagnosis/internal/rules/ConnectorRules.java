@@ -125,16 +125,15 @@ public final class ConnectorRules {
   static Optional<Judgement> failed(Situation now) {
     return now.connector()
         .filter(ConnectSample::hasFailed)
-        .flatMap(
-            connector -> {
-              Diagnosis failure = failure(connector);
-              return now.draft(failure.kind())
-                  .count(
-                      "failed_tasks",
-                      connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
-                  .because(NOT_PUBLISHED, reasonOfFailure(connector))
-                  .doing(failure.advice());
-            });
+        .flatMap(connector -> {
+          Diagnosis failure = failure(connector);
+          return now.draft(failure.kind())
+              .count(
+                  "failed_tasks",
+                  connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
+              .because(NOT_PUBLISHED, reasonOfFailure(connector))
+              .doing(failure.advice());
+        });
   }
 
   /**
@@ -223,32 +222,29 @@ public final class ConnectorRules {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();
     return now.connector()
         .filter(connector -> !connector.startsAtSlot())
-        .filter(
-            connector ->
-                since
-                    .filter(
-                        age ->
-                            connector.capture() == null
-                                ? age.isZero() && !now.isActive()
-                                : !reached(age, REMEMBERED))
-                    .isPresent())
-        .flatMap(
-            connector ->
-                now.draft(Condition.OFFSET_BEYOND_WAL)
-                    .because(
-                        connector.capture() == null
-                            ? "Events are not being published"
-                            : "Events are being skipped silently",
-                        "the offset of connector [%s] %s beyond the end of WAL, as after a restore or a failover that lost WAL"
-                            .formatted(
-                                connector.connector(), since.orElseThrow().isZero() ? "is" : "was"))
-                    .doing(
-                        now.commands().request("Stop the connector now", "PUT", "/stop"),
-                        now.commands()
-                            .repair(
-                                "Check that it names the right server, then reset its offset and resume it with ",
-                                now.status()),
-                        text(WRITE_AGAIN)));
+        .filter(connector ->
+            since
+                .filter(age ->
+                    connector.capture() == null
+                        ? age.isZero() && !now.isActive()
+                        : !reached(age, REMEMBERED))
+                .isPresent())
+        .flatMap(connector ->
+            now.draft(Condition.OFFSET_BEYOND_WAL)
+                .because(
+                    connector.capture() == null
+                        ? "Events are not being published"
+                        : "Events are being skipped silently",
+                    "the offset of connector [%s] %s beyond the end of WAL, as after a restore or a failover that lost WAL"
+                        .formatted(
+                            connector.connector(), since.orElseThrow().isZero() ? "is" : "was"))
+                .doing(
+                    now.commands().request("Stop the connector now", "PUT", "/stop"),
+                    now.commands()
+                        .repair(
+                            "Check that it names the right server, then reset its offset and resume it with ",
+                            now.status()),
+                    text(WRITE_AGAIN)));
   }
 
   /**
@@ -262,55 +258,47 @@ public final class ConnectorRules {
       return Optional.empty();
     }
     return now.outboxes().stream()
-        .flatMap(
-            outbox ->
-                capture
-                    .excluding(outbox)
-                    .flatMap(
-                        setting ->
-                            now.draft(Condition.CONNECTOR_SKIPS_OUTBOX)
-                                .because(
-                                    "Events of %s.%s are being skipped silently"
-                                        .formatted(outbox.watch().schema(), outbox.watch().table()),
-                                    "connector [%s] has %s"
-                                        .formatted(connector.connector(), setting))
-                                .doing(
-                                    now.commands()
-                                        .request(
-                                            "Stop the connector now, so that the slot keeps new events",
-                                            "PUT",
-                                            "/stop"),
-                                    now.commands()
-                                        .outboxctl(
-                                            "Move the connector to OutboxCdcSource with ",
-                                            "install",
-                                            ""),
-                                    text(
-                                        now.keepsRows()
-                                            ? "Check that it then delivers the skipped events, whose rows are still in the table"
-                                            : WRITE_AGAIN)))
-                    .stream())
+        .flatMap(outbox ->
+            capture
+                .excluding(outbox)
+                .flatMap(setting ->
+                    now.draft(Condition.CONNECTOR_SKIPS_OUTBOX)
+                        .because(
+                            "Events of %s.%s are being skipped silently"
+                                .formatted(outbox.watch().schema(), outbox.watch().table()),
+                            "connector [%s] has %s".formatted(connector.connector(), setting))
+                        .doing(
+                            now.commands()
+                                .request(
+                                    "Stop the connector now, so that the slot keeps new events",
+                                    "PUT",
+                                    "/stop"),
+                            now.commands()
+                                .outboxctl(
+                                    "Move the connector to OutboxCdcSource with ", "install", ""),
+                            text(
+                                now.keepsRows()
+                                    ? "Check that it then delivers the skipped events, whose rows are still in the table"
+                                    : WRITE_AGAIN)))
+                .stream())
         .findFirst();
   }
 
   static Optional<Judgement> shared(Situation now) {
     return now.connector()
         .filter(connector -> !connector.rivals().isEmpty())
-        .flatMap(
-            connector ->
-                now.draft(Condition.SLOT_SHARED)
-                    .count("connectors", connector.rivals().size() + 1L)
-                    .because(
-                        "Events may go to the wrong topics",
-                        "connectors [%s] and [%s] use the same slot, and each event reaches only one of them"
-                            .formatted(
-                                connector.connector(),
-                                connector.rivals().stream()
-                                    .sorted()
-                                    .collect(Collectors.joining(", "))))
-                    .doing(
-                        "Stop each connector that does not own the slot",
-                        "Give each of the others its own slot.name and publication.name",
-                        "Find the events that went to the wrong topics, and write them again"));
+        .flatMap(connector ->
+            now.draft(Condition.SLOT_SHARED)
+                .count("connectors", connector.rivals().size() + 1L)
+                .because(
+                    "Events may go to the wrong topics",
+                    "connectors [%s] and [%s] use the same slot, and each event reaches only one of them"
+                        .formatted(
+                            connector.connector(),
+                            connector.rivals().stream().sorted().collect(Collectors.joining(", "))))
+                .doing(
+                    "Stop each connector that does not own the slot",
+                    "Give each of the others its own slot.name and publication.name",
+                    "Find the events that went to the wrong topics, and write them again"));
   }
 }

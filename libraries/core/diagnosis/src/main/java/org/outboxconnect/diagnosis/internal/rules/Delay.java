@@ -33,14 +33,11 @@ record Delay(Duration time, boolean includesFlush) {
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox
         .progress()
-        .map(
-            status -> {
-              Duration heartbeat = status.heartbeatAge();
-              boolean beating =
-                  heartbeat != null && heartbeat.compareTo(limits.waitingWarning()) <= 0;
-              return new Delay(
-                  Objects.requireNonNull(status.relayDelay()), beating && !status.isCdc());
-            });
+        .map(status -> {
+          Duration heartbeat = status.heartbeatAge();
+          boolean beating = heartbeat != null && heartbeat.compareTo(limits.waitingWarning()) <= 0;
+          return new Delay(Objects.requireNonNull(status.relayDelay()), beating && !status.isCdc());
+        });
   }
 
   Severity severity(Thresholds limits) {

@@ -75,11 +75,10 @@ final class Judge {
     Stream<Judgement> faults = FAULTS.stream().flatMap(rule -> rule.apply(now).stream());
     return Stream.concat(faults, movement(now).stream())
         .map(judgement -> withSpill(weighed(judgement, now), now))
-        .map(
-            judgement ->
-                now.isOneTable()
-                    ? new OneTableAdvice(now.commands(), now.outboxes()).applyTo(judgement)
-                    : judgement)
+        .map(judgement ->
+            now.isOneTable()
+                ? new OneTableAdvice(now.commands(), now.outboxes()).applyTo(judgement)
+                : judgement)
         .sorted(Comparator.comparing(Judgement::severity).reversed())
         .toList();
   }

@@ -232,9 +232,8 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
 
   private static String sqlName(String schema, String table) {
     return Stream.of(schema, table)
-        .map(
-            name ->
-                name.matches("[a-z_][a-z0-9_]*") ? name : '"' + name.replace("\"", "\"\"") + '"')
+        .map(name ->
+            name.matches("[a-z_][a-z0-9_]*") ? name : '"' + name.replace("\"", "\"\"") + '"')
         .collect(Collectors.joining("."));
   }
 }

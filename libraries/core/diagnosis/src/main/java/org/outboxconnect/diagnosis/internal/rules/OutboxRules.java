@@ -92,14 +92,12 @@ public record OutboxRules(
             .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
             .map(age -> new Delay(age, outbox.watch().slot() != null));
     return Delay.reported(outbox, limits)
-        .or(
-            () ->
-                Stream.concat(
-                        estimated.stream(),
-                        disconnected().map(time -> new Delay(time, false)).stream())
-                    .max(
-                        Comparator.comparing((Delay each) -> each.severity(limits))
-                            .thenComparing(Delay::time)));
+        .or(() ->
+            Stream.concat(
+                    estimated.stream(), disconnected().map(time -> new Delay(time, false)).stream())
+                .max(
+                    Comparator.comparing((Delay each) -> each.severity(limits))
+                        .thenComparing(Delay::time)));
   }
 
   /**

@@ -57,25 +57,23 @@ final class ProgressRules {
    */
   static Optional<Judgement> creating(Situation now) {
     return OldestTransaction.of(now.server().around())
-        .filter(
-            unused ->
-                now.isLogical()
-                    && now.slot().holds().confirmed() == null
-                    && reached(now.history().confirmedFlat(), now.limits().confirmFlat()))
-        .flatMap(
-            oldest ->
-                now.draft(Condition.TRANSACTION_PINNED)
-                    .seconds("transaction_age", oldest.age())
-                    .because(
-                        "The connector cannot start",
-                        "the creation of its slot waits for the transaction of %s"
-                            .formatted(OldestTransaction.named(oldest)))
-                    .doing(
-                        END_TRANSACTION,
-                        TERMINATE,
-                        now.isOneTable()
-                            ? "Create the slot before the first write"
-                            : "Create slots with schema/admin/3_slot.sql before the first write"));
+        .filter(unused ->
+            now.isLogical()
+                && now.slot().holds().confirmed() == null
+                && reached(now.history().confirmedFlat(), now.limits().confirmFlat()))
+        .flatMap(oldest ->
+            now.draft(Condition.TRANSACTION_PINNED)
+                .seconds("transaction_age", oldest.age())
+                .because(
+                    "The connector cannot start",
+                    "the creation of its slot waits for the transaction of %s"
+                        .formatted(OldestTransaction.named(oldest)))
+                .doing(
+                    END_TRANSACTION,
+                    TERMINATE,
+                    now.isOneTable()
+                        ? "Create the slot before the first write"
+                        : "Create slots with schema/admin/3_slot.sql before the first write"));
   }
 
   /**

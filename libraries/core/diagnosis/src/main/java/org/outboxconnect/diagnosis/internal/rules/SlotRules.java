@@ -164,15 +164,13 @@ final class SlotRules {
         .filter(capture -> capture.hasOneTableHeartbeat() && now.outboxes().isEmpty())
         .map(Capture::publication)
         .filter(now.server().discovery().emptyPublications()::contains)
-        .flatMap(
-            name ->
-                now.draft(Condition.PUBLICATION_WRONG)
-                    .because(
-                        "Events are not being published",
-                        "publication [%s] has no table".formatted(name))
-                    .doing(
-                        OneTableAdvice.forEmptyPublication(
-                            now.slot().name(), name, now.commands())));
+        .flatMap(name ->
+            now.draft(Condition.PUBLICATION_WRONG)
+                .because(
+                    "Events are not being published",
+                    "publication [%s] has no table".formatted(name))
+                .doing(
+                    OneTableAdvice.forEmptyPublication(now.slot().name(), name, now.commands())));
   }
 
   static Optional<String> publicationFault(OutboxSample outbox) {
@@ -180,13 +178,11 @@ final class SlotRules {
     return outbox
         .publication()
         .value()
-        .flatMap(
-            found ->
-                fault(found)
-                    .map(
-                        fault ->
-                            "publication [%s] %s (%s.%s)"
-                                .formatted(found.name(), fault, watch.schema(), watch.table())));
+        .flatMap(found ->
+            fault(found)
+                .map(fault ->
+                    "publication [%s] %s (%s.%s)"
+                        .formatted(found.name(), fault, watch.schema(), watch.table())));
   }
 
   /** Returns the step that repairs an unlogged partition, if the outbox has one. */
@@ -195,11 +191,10 @@ final class SlotRules {
         .publication()
         .value()
         .map(Publication::unloggedPartition)
-        .map(
-            name ->
-                new Action.Sql(
-                    "Make the partition logged, which locks it while it is rewritten: ",
-                    "ALTER TABLE %s SET LOGGED".formatted(name)));
+        .map(name ->
+            new Action.Sql(
+                "Make the partition logged, which locks it while it is rewritten: ",
+                "ALTER TABLE %s SET LOGGED".formatted(name)));
   }
 
   private static Optional<String> fault(Publication found) {

@@ -54,12 +54,9 @@ final class StallRules {
                 .around()
                 .knownSettings()
                 .duration("checkpoint_timeout")
-                .flatMap(
-                    timeout ->
-                        checkpoint.filter(
-                            age ->
-                                reached(
-                                    age, timeout.multipliedBy(now.limits().checkpointStalled()))))
+                .flatMap(timeout ->
+                    checkpoint.filter(age ->
+                        reached(age, timeout.multipliedBy(now.limits().checkpointStalled()))))
                 .isPresent();
     return now.draft(
             Condition.FROZEN_CONSUMER,

@@ -96,9 +96,8 @@ public record OutboxSample(
   public Optional<RelayStatus> progress() {
     return Optional.ofNullable(status)
         .filter(known -> known.relayDelay() != null)
-        .filter(
-            known ->
-                watch.slot() == null ? known.isPolling() : known.slots().contains(watch.slot()));
+        .filter(known ->
+            watch.slot() == null ? known.isPolling() : known.slots().contains(watch.slot()));
   }
 
   /**

@@ -179,14 +179,13 @@ public record ServerSample(
         .filter(slot -> outboxOf(slot.name()).isPresent())
         .flatMap(slot -> Stream.ofNullable(slot.holds().catalogXminAge()))
         .max(Long::compare)
-        .map(
-            own ->
-                StandbyCopy.of(
-                    Boolean.TRUE.equals(standby.holds().failoverReplayed()),
-                    standby.holds().xminAge(),
-                    standby.holds().catalogXminAge(),
-                    own,
-                    oldest))
+        .map(own ->
+            StandbyCopy.of(
+                Boolean.TRUE.equals(standby.holds().failoverReplayed()),
+                standby.holds().xminAge(),
+                standby.holds().catalogXminAge(),
+                own,
+                oldest))
         .orElse(StandbyCopy.UNKNOWN);
   }
 }

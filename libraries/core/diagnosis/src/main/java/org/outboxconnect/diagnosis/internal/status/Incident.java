@@ -26,18 +26,16 @@ public record Incident(Finding cause, List<Finding> effects) {
   public static List<Incident> of(MonitorStatus status) {
     List<Finding> all = status.findings();
     Map<Finding, List<Finding>> groups = new LinkedHashMap<>();
-    all.forEach(
-        finding ->
-            groups
-                .computeIfAbsent(causeOf(finding, all, status), cause -> new ArrayList<>())
-                .add(finding));
+    all.forEach(finding ->
+        groups
+            .computeIfAbsent(causeOf(finding, all, status), cause -> new ArrayList<>())
+            .add(finding));
     List<Incident> incidents = new ArrayList<>();
-    groups.forEach(
-        (cause, group) ->
-            incidents.add(
-                new Incident(
-                    with(cause, group.get(0).severity(), cause.diagnosis().advice()),
-                    group.stream().filter(finding -> !finding.equals(cause)).toList())));
+    groups.forEach((cause, group) ->
+        incidents.add(
+            new Incident(
+                with(cause, group.get(0).severity(), cause.diagnosis().advice()),
+                group.stream().filter(finding -> !finding.equals(cause)).toList())));
     return incidents;
   }
 
@@ -51,14 +49,12 @@ public record Incident(Finding cause, List<Finding> effects) {
     Finding cause = causeOf(finding, all, status);
     Stream<Action> spills =
         all.stream()
-            .flatMap(
-                other ->
-                    other.diagnosis().advice().stream()
-                        .filter(
-                            action ->
-                                action instanceof Action.Command command
-                                    && command.name().equals(Commands.SPILL))
-                        .filter(action -> causeOf(other, all, status).equals(cause)));
+            .flatMap(other ->
+                other.diagnosis().advice().stream()
+                    .filter(action ->
+                        action instanceof Action.Command command
+                            && command.name().equals(Commands.SPILL))
+                    .filter(action -> causeOf(other, all, status).equals(cause)));
     return with(
         finding,
         finding.severity(),
@@ -110,12 +106,11 @@ public record Incident(Finding cause, List<Finding> effects) {
   private static boolean isOnlyOutbox(Finding finding, MonitorStatus status) {
     return status.outboxes().stream()
             .filter(each -> each.server().equals(finding.subject().server()))
-            .filter(
-                each ->
-                    each.outbox()
-                        .sample()
-                        .slots()
-                        .equals(Objects.requireNonNull(finding.outbox()).sample().slots()))
+            .filter(each ->
+                each.outbox()
+                    .sample()
+                    .slots()
+                    .equals(Objects.requireNonNull(finding.outbox()).sample().slots()))
             .count()
         == 1;
   }
@@ -136,9 +131,8 @@ public record Incident(Finding cause, List<Finding> effects) {
       return List.of(subject.name());
     }
     return status.connectors().stream()
-        .filter(
-            each ->
-                each.server().equals(subject.server()) && each.connector().equals(subject.name()))
+        .filter(each ->
+            each.server().equals(subject.server()) && each.connector().equals(subject.name()))
         .map(each -> Objects.toString(each.slot(), ""))
         .toList();
   }

@@ -55,9 +55,8 @@ final class MissingConnectors {
     for (String slot : sample.slots()) {
       if (look.sample().slot(slot).filter(found -> found.use().active()).isEmpty()) {
         absent(server, slot)
-            .ifPresent(
-                connector ->
-                    add(new Subject(server, Subject.Type.SLOT, "", slot), connector, look, outbox));
+            .ifPresent(connector ->
+                add(new Subject(server, Subject.Type.SLOT, "", slot), connector, look, outbox));
       }
     }
     if (relay != null && relay.isPolling() && relay.instances().isEmpty()) {
@@ -79,10 +78,9 @@ final class MissingConnectors {
     List<ConnectorStatus> candidates =
         status.connectors().stream()
             .filter(each -> each.server().equals(server))
-            .filter(
-                each ->
-                    Objects.equals(each.slot(), slot)
-                        || (each.slot() == null && each.sample().value().isEmpty()))
+            .filter(each ->
+                Objects.equals(each.slot(), slot)
+                    || (each.slot() == null && each.sample().value().isEmpty()))
             .toList();
     if (candidates.stream().anyMatch(each -> each.absentAt() == null)) {
       return Optional.empty();

@@ -24,10 +24,10 @@ class AnswersTest {
     Answer status =
         json(
             """
-                {"name":"outbox","connector":{"state":"RUNNING","worker_id":"a:8083","version":"1"},
-                 "tasks":[{"id":0,"state":"FAILED","worker_id":"b:8083","trace":"secret\\n\\tat"},
-                          {"id":1,"state":"RUNNING","worker_id":"a:8083"}],"type":"source"}
-                """);
+            {"name":"outbox","connector":{"state":"RUNNING","worker_id":"a:8083","version":"1"},
+             "tasks":[{"id":0,"state":"FAILED","worker_id":"b:8083","trace":"secret\\n\\tat"},
+                      {"id":1,"state":"RUNNING","worker_id":"a:8083"}],"type":"source"}
+            """);
     Connector connector = Connector.of("outbox", Answer.EMPTY, status);
     assertThat(connector.ownState()).isEqualTo("RUNNING");
     assertThat(connector.state()).isEqualTo("FAILED");
@@ -63,9 +63,9 @@ class AnswersTest {
     Connector settings =
         settings(
             """
-                {"name":"outbox","slot.name":"outbox","topic.prefix":"outbox",
-                 "database.password":"geheim"}
-                """);
+            {"name":"outbox","slot.name":"outbox","topic.prefix":"outbox",
+             "database.password":"geheim"}
+            """);
     assertThat(settings.config().toString()).doesNotContain("geheim");
     assertThat(settings.knownSlot()).isEqualTo("outbox");
   }

@@ -114,12 +114,11 @@ class ConsumerVerdictsTest {
   void should_be_critical_at_once_when_a_silent_consumer_stalls_checkpoints() {
     scene.next(look -> look.write(MB));
     assertThat(
-            scene.next(
-                look -> {
-                  look.write(MB);
-                  look.status = WalStatus.UNRESERVED;
-                  look.checkpointAge = Duration.ofMinutes(15);
-                }))
+            scene.next(look -> {
+              look.write(MB);
+              look.status = WalStatus.UNRESERVED;
+              look.checkpointAge = Duration.ofMinutes(15);
+            }))
         .matches(says(Verdict.FROZEN_CONSUMER, CRITICAL))
         .satisfies(slot -> assertThat(slot.judgement().cause()).contains("no checkpoint"));
   }

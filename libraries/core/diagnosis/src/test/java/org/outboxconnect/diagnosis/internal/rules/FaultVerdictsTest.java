@@ -38,13 +38,12 @@ class FaultVerdictsTest {
             List.of(
                 scene.next(Look::lose).judgement(),
                 scene.next(look -> look.present = false).judgement()))
-        .allSatisfy(
-            judgement -> {
-              assertThat(judgement.cause()).doesNotContain("lost");
-              assertThat(judgement.actions().get(0)).contains("outboxctl recover");
-              assertThat(judgement.actions().get(1))
-                  .contains("only if `outboxctl status` then reports a possible gap");
-            });
+        .allSatisfy(judgement -> {
+          assertThat(judgement.cause()).doesNotContain("lost");
+          assertThat(judgement.actions().get(0)).contains("outboxctl recover");
+          assertThat(judgement.actions().get(1))
+              .contains("only if `outboxctl status` then reports a possible gap");
+        });
   }
 
   @Test
@@ -60,14 +59,13 @@ class FaultVerdictsTest {
   @Test
   void should_be_idle_when_a_slot_has_never_reserved_wal_whatever_its_safe_size_says() {
     assertThat(
-            scene.next(
-                look -> {
-                  look.logical = false;
-                  look.active = false;
-                  look.status = null;
-                  look.restart = null;
-                  look.safeBytes = -166 * MB;
-                }))
+            scene.next(look -> {
+              look.logical = false;
+              look.active = false;
+              look.status = null;
+              look.restart = null;
+              look.safeBytes = -166 * MB;
+            }))
         .matches(says(Verdict.IDLE, OK))
         .satisfies(slot -> assertThat(slot.headroom().room()).isNull());
   }
@@ -83,13 +81,12 @@ class FaultVerdictsTest {
   @Test
   void should_show_no_lag_of_a_lost_slot_that_still_has_a_position() {
     SlotAssessment lost =
-        scene.next(
-            look -> {
-              look.write(300 * MB);
-              look.active = false;
-              look.status = WalStatus.LOST;
-              look.invalidation = "idle_timeout";
-            });
+        scene.next(look -> {
+          look.write(300 * MB);
+          look.active = false;
+          look.status = WalStatus.LOST;
+          look.invalidation = "idle_timeout";
+        });
     assertThat(lost).matches(says(Verdict.SLOT_LOST, CRITICAL));
     assertThat(lost.judgement().evidence()).isEmpty();
     assertThat(lost.judgement().cause()).contains("idle_timeout");
@@ -155,11 +152,10 @@ class FaultVerdictsTest {
   }
 
   private SlotAssessment horizon(long age) {
-    return scene.next(
-        look -> {
-          look.write(MB).consume();
-          look.catalogXminAge = age;
-        });
+    return scene.next(look -> {
+      look.write(MB).consume();
+      look.catalogXminAge = age;
+    });
   }
 
   @Test

@@ -25,14 +25,13 @@ class HealthyOperationPropertyTest {
       looksLeft = confirms ? random.nextInt(8) : looksLeft;
       long bytes = random.nextInt(mostMegabytes + 1) * MB;
       SlotAssessment slot =
-          scene.next(
-              now -> {
-                now.write(bytes).decode().reply();
-                now.inserted++;
-                if (confirms) {
-                  now.confirm().release();
-                }
-              });
+          scene.next(now -> {
+            now.write(bytes).decode().reply();
+            now.inserted++;
+            if (confirms) {
+              now.confirm().release();
+            }
+          });
       assertThat(slot.judgement().severity()).isLessThan(Severity.WARNING);
     }
   }

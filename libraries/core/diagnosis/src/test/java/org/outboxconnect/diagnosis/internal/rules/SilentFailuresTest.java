@@ -42,9 +42,8 @@ class SilentFailuresTest {
         .returns(Severity.CRITICAL, Judgement::severity);
     assertThat(
             scene
-                .next(
-                    look ->
-                        look.write(2 * Look.MB).consume().connector = debezium(look.head, Map.of()))
+                .next(look ->
+                    look.write(2 * Look.MB).consume().connector = debezium(look.head, Map.of()))
                 .judgement()
                 .kind())
         .as("events were skipped while the WAL caught up")
@@ -62,10 +61,8 @@ class SilentFailuresTest {
     for (int poll = 0; poll < 10; poll++) {
       assertThat(
               scene
-                  .next(
-                      look ->
-                          look.write(Look.MB).consume().connector =
-                              debezium(look.head + 500, Map.of()))
+                  .next(look ->
+                      look.write(Look.MB).consume().connector = debezium(look.head + 500, Map.of()))
                   .judgement()
                   .severity())
           .isEqualTo(Severity.OK);
@@ -76,10 +73,9 @@ class SilentFailuresTest {
   void should_report_a_filter_that_misses_the_outbox() {
     Judgement judgement =
         scene
-            .next(
-                look ->
-                    look.consume().connector =
-                        debezium(look.head, Map.of("table.include.list", "shop.orders")))
+            .next(look ->
+                look.consume().connector =
+                    debezium(look.head, Map.of("table.include.list", "shop.orders")))
             .judgement();
 
     assertThat(judgement)
@@ -92,10 +88,9 @@ class SilentFailuresTest {
   void should_give_two_connectors_on_one_slot_their_own_finding() {
     assertThat(
             scene
-                .next(
-                    look ->
-                        look.consume().connector =
-                            debezium(look.head, Map.of()).withRivals(Set.of("other")))
+                .next(look ->
+                    look.consume().connector =
+                        debezium(look.head, Map.of()).withRivals(Set.of("other")))
                 .judgement())
         .returns(Condition.SLOT_SHARED, Judgement::kind)
         .returns(Verdict.UNKNOWN, Judgement::verdict);

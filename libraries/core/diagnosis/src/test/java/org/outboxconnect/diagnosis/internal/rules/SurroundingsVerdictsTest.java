@@ -68,10 +68,8 @@ class SurroundingsVerdictsTest {
   void should_warn_at_once_when_two_connectors_name_one_slot() {
     assertThat(
             scene.next(
-                WELL.andThen(
-                    look ->
-                        look.connector =
-                            connector(ConnectSample.RUNNING).withRivals(Set.of("copy")))))
+                WELL.andThen(look ->
+                    look.connector = connector(ConnectSample.RUNNING).withRivals(Set.of("copy")))))
         .matches(says(Verdict.UNKNOWN, WARNING))
         .satisfies(slot -> assertThat(slot.judgement().cause()).contains("[outbox]", "[copy]"));
     assertThat(scene.next(WELL.andThen(look -> look.connector = connector("RUNNING"))))
@@ -178,30 +176,27 @@ class SurroundingsVerdictsTest {
   @Test
   void should_find_no_gap_when_a_restart_a_crash_or_somebody_has_emptied_the_statistics() {
     assertThat(
-            scene.next(
-                look -> {
-                  makeAnew(look);
-                  look.startedAt = look.now;
-                }))
+            scene.next(look -> {
+              makeAnew(look);
+              look.startedAt = look.now;
+            }))
         .matches(says(Verdict.HEALTHY, OK));
 
     Scene crashed = Scene.healthy();
     crashed.run(STEP, WELL.andThen(look -> look.inserted = 100));
     assertThat(
-            crashed.next(
-                look -> {
-                  makeAnew(look);
-                  look.inserted = 0; // the same crash takes these along
-                }))
+            crashed.next(look -> {
+              makeAnew(look);
+              look.inserted = 0; // the same crash takes these along
+            }))
         .matches(says(Verdict.HEALTHY, OK));
 
     Scene reset = Scene.healthy();
     assertThat(
-            reset.next(
-                look -> {
-                  makeAnew(look);
-                  look.statisticsReset = look.now;
-                }))
+            reset.next(look -> {
+              makeAnew(look);
+              look.statisticsReset = look.now;
+            }))
         .matches(says(Verdict.HEALTHY, OK));
   }
 
@@ -213,11 +208,10 @@ class SurroundingsVerdictsTest {
     crashed.look.archiver = new Archiver(0, 0, null, null, before);
     crashed.run(STEP, WELL);
     assertThat(
-            crashed.next(
-                look -> {
-                  makeAnew(look);
-                  look.archiver = new Archiver(0, 0, null, null, look.now);
-                }))
+            crashed.next(look -> {
+              makeAnew(look);
+              look.archiver = new Archiver(0, 0, null, null, look.now);
+            }))
         .matches(says(Verdict.HEALTHY, OK));
     assertThat(crashed.run(Duration.ofMinutes(5), WELL)).matches(says(Verdict.HEALTHY, OK));
     assertThat(crashed.next(SurroundingsVerdictsTest::makeAnew))
@@ -230,11 +224,10 @@ class SurroundingsVerdictsTest {
 
     assertThat(
             scene
-                .next(
-                    look -> {
-                      look.write(200).consume();
-                      look.transactions = 0;
-                    })
+                .next(look -> {
+                  look.write(200).consume();
+                  look.transactions = 0;
+                })
                 .judgement(Verdict.GAP))
         .isEmpty();
   }
@@ -248,19 +241,16 @@ class SurroundingsVerdictsTest {
   @Test
   void should_say_that_it_is_not_the_slot_when_the_archiver_fails_for_long() {
     Consumer<Look> failing =
-        WELL.andThen(
-            look ->
-                look.archiver =
-                    new Archiver(5, 9, Duration.ofHours(1), Duration.ofSeconds(10), null));
+        WELL.andThen(look ->
+            look.archiver = new Archiver(5, 9, Duration.ofHours(1), Duration.ofSeconds(10), null));
     assertThat(scene.until(says(Verdict.UNKNOWN, WARNING), failing))
         .isEqualTo(Duration.ofMinutes(15).plus(STEP));
     assertThat(scene.next(failing).judgement().cause()).contains("archiver");
     assertThat(
             scene.next(
-                WELL.andThen(
-                    look ->
-                        look.archiver =
-                            new Archiver(6, 9, Duration.ofSeconds(1), Duration.ofHours(1), null))))
+                WELL.andThen(look ->
+                    look.archiver =
+                        new Archiver(6, 9, Duration.ofSeconds(1), Duration.ofHours(1), null))))
         .matches(says(Verdict.HEALTHY, OK));
   }
 

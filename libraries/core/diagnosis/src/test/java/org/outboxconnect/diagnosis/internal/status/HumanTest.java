@@ -48,12 +48,11 @@ class HumanTest {
 
   @Test
   void should_write_the_same_digits_when_the_machine_has_others() {
-    OtherDigits.during(
-        () -> {
-          assertThat(Human.time(Duration.ofMinutes(47))).isEqualTo("47 min");
-          assertThat(Human.time(Duration.ofHours(27))).isEqualTo("1 d 3 h");
-          assertThat(Human.bytes(1536)).isEqualTo("1.5 KiB");
-          assertThat(Human.several(1234, "row")).isEqualTo("1,234 rows");
-        });
+    OtherDigits.during(() -> {
+      assertThat(Human.time(Duration.ofMinutes(47))).isEqualTo("47 min");
+      assertThat(Human.time(Duration.ofHours(27))).isEqualTo("1 d 3 h");
+      assertThat(Human.bytes(1536)).isEqualTo("1.5 KiB");
+      assertThat(Human.several(1234, "row")).isEqualTo("1,234 rows");
+    });
   }
 }

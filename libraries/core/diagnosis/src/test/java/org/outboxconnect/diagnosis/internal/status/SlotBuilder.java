@@ -239,15 +239,14 @@ public final class SlotBuilder {
       return List.of();
     }
     return IntStream.rangeClosed(0, MINUTES)
-        .mapToObj(
-            minute ->
-                new SlotPoint(
-                    now.minus(Duration.ofMinutes(MINUTES - minute)),
-                    before + (retained - before) * minute / MINUTES - (minute % 4) * before / 40,
-                    behind,
-                    retained - behind,
-                    0L,
-                    0L))
+        .mapToObj(minute ->
+            new SlotPoint(
+                now.minus(Duration.ofMinutes(MINUTES - minute)),
+                before + (retained - before) * minute / MINUTES - (minute % 4) * before / 40,
+                behind,
+                retained - behind,
+                0L,
+                0L))
         .toList();
   }
 }

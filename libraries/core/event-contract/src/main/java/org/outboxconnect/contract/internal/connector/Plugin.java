@@ -57,12 +57,11 @@ public record Plugin(ConnectorModel connector, String list, String alias) {
     Map<String, String> own = new TreeMap<>();
     connector
         .settings()
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(prefix()) && !ConnectorModel.isReference(value)) {
-                own.put(key.substring(prefix().length()), value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(prefix()) && !ConnectorModel.isReference(value)) {
+            own.put(key.substring(prefix().length()), value);
+          }
+        });
     own.keySet().removeIf(key -> key.matches("type|predicate|negate|plugin\\.version"));
     return own;
   }

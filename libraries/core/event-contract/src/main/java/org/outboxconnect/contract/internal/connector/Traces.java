@@ -43,17 +43,15 @@ public final class Traces {
         .filter(line -> line.contains("[Hint: "))
         .map(line -> CLASSES.matcher(line).replaceFirst(""))
         .findFirst()
-        .or(
-            () ->
-                lines.stream()
-                    .flatMap(line -> HARMLESS.matcher(line).results())
-                    .map(MatchResult::group)
-                    .findFirst())
-        .orElseGet(
-            () ->
-                lines.stream()
-                    .flatMap(line -> CLASS.matcher(line).results())
-                    .map(match -> match.group(1))
-                    .reduce("", (outer, inner) -> inner));
+        .or(() ->
+            lines.stream()
+                .flatMap(line -> HARMLESS.matcher(line).results())
+                .map(MatchResult::group)
+                .findFirst())
+        .orElseGet(() ->
+            lines.stream()
+                .flatMap(line -> CLASS.matcher(line).results())
+                .map(match -> match.group(1))
+                .reduce("", (outer, inner) -> inner));
   }
 }

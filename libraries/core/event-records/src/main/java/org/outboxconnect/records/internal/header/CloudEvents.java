@@ -57,12 +57,11 @@ public final class CloudEvents {
    */
   static void addTo(
       HeaderTexts texts, String source, String aggregateId, @Nullable String contentType) {
-    texts.forEach(
-        (name, text) -> {
-          if (name.startsWith(PREFIX) && !isAttribute(name.substring(PREFIX.length()), text)) {
-            texts.remove(name);
-          }
-        });
+    texts.forEach((name, text) -> {
+      if (name.startsWith(PREFIX) && !isAttribute(name.substring(PREFIX.length()), text)) {
+        texts.remove(name);
+      }
+    });
     texts.put("ce_specversion", "1.0");
     texts.put(SOURCE, source);
     texts.put("ce_subject", aggregateId);

@@ -100,11 +100,10 @@ class JsonReaderPropertyTest {
             letters,
             Arbitraries.integers().between(0, 1_000),
             Arbitraries.integers().between(0, 1))
-        .as(
-            (json, letter, place, removed) -> {
-              int at = place % json.length();
-              return json.substring(0, at) + letter + json.substring(at + removed);
-            });
+        .as((json, letter, place, removed) -> {
+          int at = place % json.length();
+          return json.substring(0, at) + letter + json.substring(at + removed);
+        });
   }
 
   private Arbitrary<String> values(int depth, Arbitrary<String> blanks) {
@@ -132,17 +131,16 @@ class JsonReaderPropertyTest {
   private Arbitrary<String> objectsOf(Arbitrary<String> values, Arbitrary<String> blanks) {
     Arbitrary<Map<String, String>> members = Arbitraries.maps(texts(), values).ofMaxSize(4);
     return Combinators.combine(members, blanks)
-        .as(
-            (map, blank) -> {
-              String separator = "";
-              StringBuilder json = new StringBuilder("{").append(blank);
-              for (Map.Entry<String, String> member : map.entrySet()) {
-                json.append(separator).append(JsonTexts.of(member.getKey()));
-                json.append(blank).append(':').append(blank).append(member.getValue());
-                separator = blank + "," + blank;
-              }
-              return json.append(blank).append('}').toString();
-            });
+        .as((map, blank) -> {
+          String separator = "";
+          StringBuilder json = new StringBuilder("{").append(blank);
+          for (Map.Entry<String, String> member : map.entrySet()) {
+            json.append(separator).append(JsonTexts.of(member.getKey()));
+            json.append(blank).append(':').append(blank).append(member.getValue());
+            separator = blank + "," + blank;
+          }
+          return json.append(blank).append('}').toString();
+        });
   }
 
   private static Arbitrary<String> blanks() {

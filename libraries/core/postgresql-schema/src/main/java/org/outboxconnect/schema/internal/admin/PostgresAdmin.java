@@ -76,9 +76,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     public Optional<StoreAdmin> forUrl(StoreUrl url, Duration timeout) {
       return Optional.of(url)
           .filter(given -> given.scheme().matches("(jdbc:)?postgres(ql)?"))
-          .map(
-              given ->
-                  new UrlDataSource(StoreUrl.parse(given.url(), given.user(), given.password())))
+          .map(given ->
+              new UrlDataSource(StoreUrl.parse(given.url(), given.user(), given.password())))
           .map(source -> new PostgresAdmin(new PostgresClient(source, null, timeout)));
     }
   }
@@ -199,26 +198,24 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
    */
   @Override
   public List<Finding> check() {
-    return database.call(
-        () ->
-            database.query(
-                "SELECT WHERE pg_is_in_recovery()",
-                row ->
-                    new Finding(
-                        true,
-                        "read-only-server",
-                        "server",
-                        "The server is a standby",
-                        "Events cannot be written or marked here",
-                        "connect to the primary")));
+    return database.call(() ->
+        database.query(
+            "SELECT WHERE pg_is_in_recovery()",
+            row ->
+                new Finding(
+                    true,
+                    "read-only-server",
+                    "server",
+                    "The server is a standby",
+                    "Events cannot be written or marked here",
+                    "connect to the primary")));
   }
 
   @Override
   public void close() {
-    database.call(
-        () -> {
-          database.close();
-          return true;
-        });
+    database.call(() -> {
+      database.close();
+      return true;
+    });
   }
 }

@@ -163,10 +163,8 @@ public class PostgresClient implements AutoCloseable {
             table,
             schema)
         .stream()
-        .filter(
-            found ->
-                named.getOrDefault(found.schema(), List.of()).stream()
-                    .anyMatch(SchemaHistory::knows))
+        .filter(found ->
+            named.getOrDefault(found.schema(), List.of()).stream().anyMatch(SchemaHistory::knows))
         .toList();
   }
 

@@ -78,12 +78,9 @@ final class PostgresDeadLetters implements DeadLetters {
   public List<DeadLetter> list(long limit) {
     String sql =
         "SELECT %s, consumer, %s, message_key, reason, attempts, parked_at, error FROM inbox_parked %s ORDER BY parked_at, record_offset LIMIT %d";
-    return database.call(
-        () ->
-            database.query(
-                sql.formatted(ID, POSITION, SELECTED, limit),
-                PostgresDeadLetters::read,
-                selection));
+    return database.call(() ->
+        database.query(
+            sql.formatted(ID, POSITION, SELECTED, limit), PostgresDeadLetters::read, selection));
   }
 
   private static DeadLetter read(ResultSet row) throws SQLException {
@@ -115,25 +112,23 @@ final class PostgresDeadLetters implements DeadLetters {
   }
 
   private List<Count> count(String where, @Nullable Object[] arguments) {
-    return database.call(
-        () ->
-            database.query(
-                "SELECT consumer, count(*) FROM inbox_parked" + where + "GROUP BY 1 ORDER BY 1",
-                row -> new Count(row.getString(1), row.getLong(2)),
-                arguments));
+    return database.call(() ->
+        database.query(
+            "SELECT consumer, count(*) FROM inbox_parked" + where + "GROUP BY 1 ORDER BY 1",
+            row -> new Count(row.getString(1), row.getLong(2)),
+            arguments));
   }
 
   @Override
   public void requestRetry() {
     retriedKeys =
         database
-            .call(
-                () ->
-                    Optional.ofNullable(
-                        database.text(
-                            "SELECT jsonb_agg(DISTINCT %s) FROM inbox_parked%s"
-                                .formatted(KEY, SELECTED),
-                            selection)))
+            .call(() ->
+                Optional.ofNullable(
+                    database.text(
+                        "SELECT jsonb_agg(DISTINCT %s) FROM inbox_parked%s"
+                            .formatted(KEY, SELECTED),
+                        selection)))
             .orElse(null);
     change("UPDATE inbox_parked SET retry = 'requested'");
   }
@@ -144,19 +139,17 @@ final class PostgresDeadLetters implements DeadLetters {
   }
 
   private void change(String statement) {
-    database.call(
-        () ->
-            database.execute(
-                "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
-                selection));
+    database.call(() ->
+        database.execute(
+            "WITH changed AS (%s %s RETURNING *) %s".formatted(statement, SELECTED, WAITING),
+            selection));
   }
 
   @Override
   public long pending(List<String> consumers) {
-    return database.call(
-        () ->
-            database.number(
-                "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",
-                (Object) consumers.toArray(String[]::new)));
+    return database.call(() ->
+        database.number(
+            "SELECT count(*) FROM inbox_parked WHERE retry IS NOT NULL AND consumer = ANY (?::text[])",
+            (Object) consumers.toArray(String[]::new)));
   }
 }

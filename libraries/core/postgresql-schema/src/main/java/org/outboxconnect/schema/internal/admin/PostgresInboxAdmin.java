@@ -114,13 +114,10 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   public Map<String, List<String>> topics() {
     String sql = "SELECT consumer, array_agg(DISTINCT topic) FROM inbox_progress GROUP BY 1";
     return database
-        .call(
-            () ->
-                database.query(
-                    sql,
-                    row ->
-                        Map.entry(
-                            row.getString(1), List.of((String[]) row.getArray(2).getArray()))))
+        .call(() ->
+            database.query(
+                sql,
+                row -> Map.entry(row.getString(1), List.of((String[]) row.getArray(2).getArray()))))
         .stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }

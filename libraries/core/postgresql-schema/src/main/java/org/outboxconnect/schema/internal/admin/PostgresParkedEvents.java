@@ -94,24 +94,20 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   @Override
   public List<Parked> list(@Nullable List<String> ids, long limit) {
     String[] array = ids == null ? null : ids.toArray(String[]::new);
-    return database.call(
-        () -> {
-          String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox);
-          List<String> sources = new ArrayList<>();
-          if (table != null) {
-            sources.add(PARKED.formatted(table));
-          }
-          if (hasHeldEvents()) {
-            long oid = database.number("SELECT ?::regclass::oid", outbox);
-            sources.add(
-                HELD_AND_PARKED.formatted(
-                    ids == null ? "state = 'parked'" : "state <> 'queued'", oid));
-          }
-          String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
-          return sources.isEmpty()
-              ? List.of()
-              : database.query(sql, this::read, array, array, limit);
-        });
+    return database.call(() -> {
+      String table = database.text("SELECT outbox_parked_table(?::regclass)", outbox);
+      List<String> sources = new ArrayList<>();
+      if (table != null) {
+        sources.add(PARKED.formatted(table));
+      }
+      if (hasHeldEvents()) {
+        long oid = database.number("SELECT ?::regclass::oid", outbox);
+        sources.add(
+            HELD_AND_PARKED.formatted(ids == null ? "state = 'parked'" : "state <> 'queued'", oid));
+      }
+      String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
+      return sources.isEmpty() ? List.of() : database.query(sql, this::read, array, array, limit);
+    });
   }
 
   /**
@@ -130,12 +126,11 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
    */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {
-    return database.call(
-        () -> {
-          List<T> held =
-              hasHeldEvents() ? database.query(ofHeld + HELD, mapper, id, outbox) : List.of();
-          return (held.isEmpty() ? database.query(ofRow, mapper, id) : held).stream().findFirst();
-        });
+    return database.call(() -> {
+      List<T> held =
+          hasHeldEvents() ? database.query(ofHeld + HELD, mapper, id, outbox) : List.of();
+      return (held.isEmpty() ? database.query(ofRow, mapper, id) : held).stream().findFirst();
+    });
   }
 
   private Parked read(ResultSet row) throws SQLException {
@@ -227,20 +222,18 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   private void call(String function, List<String> ids) {
-    database.call(
-        () ->
-            database.execute(
-                "SELECT %s(?::uuid[], ?::regclass)".formatted(function),
-                ids.toArray(String[]::new),
-                outbox));
+    database.call(() ->
+        database.execute(
+            "SELECT %s(?::uuid[], ?::regclass)".formatted(function),
+            ids.toArray(String[]::new),
+            outbox));
   }
 
   @Override
   public Optional<PendingEvents> pending() {
-    return database.call(
-            () ->
-                database.holds(
-                    "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
+    return database.call(() ->
+        database.holds(
+            "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
         ? Optional.of(new PostgresPendingEvents(database, outbox))
         : Optional.empty();
   }

@@ -57,9 +57,8 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
 
   @Override
   public long discard(boolean withContent, Predicate<Pending> selected) {
-    return database.call(
-        () ->
-            change(withContent, () -> new Batch(DISCARD, List.of(), selected, event -> Map.of())));
+    return database.call(() ->
+        change(withContent, () -> new Batch(DISCARD, List.of(), selected, event -> Map.of())));
   }
 
   @Override

@@ -85,12 +85,11 @@ public record PostgresReplays(PostgresClient database, String table) implements 
         () ->
             get(
                 database
-                    .call(
-                        () ->
-                            database.query(
-                                "SELECT outbox_replay_start(" + SELECTION + ", ?::text, ?::text)",
-                                row -> row.getString(1),
-                                start))
+                    .call(() ->
+                        database.query(
+                            "SELECT outbox_replay_start(" + SELECTION + ", ?::text, ?::text)",
+                            row -> row.getString(1),
+                            start))
                     .get(0)));
   }
 
@@ -142,26 +141,22 @@ public record PostgresReplays(PostgresClient database, String table) implements 
 
   @Override
   public Optional<Integer> rate(Run run) {
-    return database.call(
-        () ->
-            Optional.ofNullable(database.text("SELECT rate" + IF_RUNNING, run.id()))
-                .map(Integer::valueOf));
+    return database.call(() ->
+        Optional.ofNullable(database.text("SELECT rate" + IF_RUNNING, run.id()))
+            .map(Integer::valueOf));
   }
 
   @Override
   public void recordRate(Run run, int rate) {
-    database.call(
-        () ->
-            database.execute(
-                "UPDATE outbox_replays SET rate = ? WHERE id = ?::uuid", rate, run.id()));
+    database.call(() ->
+        database.execute("UPDATE outbox_replays SET rate = ? WHERE id = ?::uuid", rate, run.id()));
   }
 
   @Override
   public Run advance(Run run, int limit) {
-    database.call(
-        () ->
-            database.execute(
-                "SELECT outbox_replay_step(?, outbox_table)" + IF_RUNNING, limit, run.id()));
+    database.call(() ->
+        database.execute(
+            "SELECT outbox_replay_step(?, outbox_table)" + IF_RUNNING, limit, run.id()));
     return get(run.id());
   }
 

@@ -48,37 +48,34 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
     if (inbox().isInstalled()) {
       installations.add(new Installation(Table.inbox(null), true));
     }
-    return call(
-        sql -> {
-          Map<String, Finding> findings = new LinkedHashMap<>();
-          List<Finding> all =
-              new ArrayList<>(
-                  sql.read(primary -> primary.dialect().check(primary.connection(), List.of())));
-          for (Installation installation : installations) {
-            all.addAll(installation.check(sql));
-            if (!installation.isUsable(sql)) {
-              String name = installation.table().toString();
-              all.add(
-                  new Finding(
-                      true,
-                      "tables-missing",
-                      name,
-                      "Some tables of %s are missing or changed".formatted(name),
-                      "It cannot be used",
-                      "run `outboxctl install %s`"
-                          .formatted(
-                              installation.isInbox() ? "--inbox-only" : "--outbox " + name)));
-            }
-          }
-          all.addAll(Installation.checkOtherTables(sql));
-          all.forEach(
-              finding ->
-                  findings.merge(
-                      finding.rule() + " " + finding.subject(),
-                      finding,
-                      (first, later) -> later.isError() && !first.isError() ? later : first));
-          return List.copyOf(findings.values());
-        });
+    return call(sql -> {
+      Map<String, Finding> findings = new LinkedHashMap<>();
+      List<Finding> all =
+          new ArrayList<>(
+              sql.read(primary -> primary.dialect().check(primary.connection(), List.of())));
+      for (Installation installation : installations) {
+        all.addAll(installation.check(sql));
+        if (!installation.isUsable(sql)) {
+          String name = installation.table().toString();
+          all.add(
+              new Finding(
+                  true,
+                  "tables-missing",
+                  name,
+                  "Some tables of %s are missing or changed".formatted(name),
+                  "It cannot be used",
+                  "run `outboxctl install %s`"
+                      .formatted(installation.isInbox() ? "--inbox-only" : "--outbox " + name)));
+        }
+      }
+      all.addAll(Installation.checkOtherTables(sql));
+      all.forEach(finding ->
+          findings.merge(
+              finding.rule() + " " + finding.subject(),
+              finding,
+              (first, later) -> later.isError() && !first.isError() ? later : first));
+      return List.copyOf(findings.values());
+    });
   }
 
   @Override

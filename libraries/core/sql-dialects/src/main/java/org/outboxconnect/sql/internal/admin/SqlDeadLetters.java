@@ -70,13 +70,12 @@ final class SqlDeadLetters implements DeadLetters {
 
   @Override
   public List<DeadLetter> list(long limit) {
-    return admin.call(
-        sql ->
-            sql.query(
-                "SELECT message_id, consumer, topic, partition_number, record_offset, message_key, reason, attempts, parked_at, error FROM %s%s ORDER BY parked_at, record_offset %s"
-                    .formatted(table, selected, sql.dialect().limit(limit)),
-                SqlDeadLetters::read,
-                parameters));
+    return admin.call(sql ->
+        sql.query(
+            "SELECT message_id, consumer, topic, partition_number, record_offset, message_key, reason, attempts, parked_at, error FROM %s%s ORDER BY parked_at, record_offset %s"
+                .formatted(table, selected, sql.dialect().limit(limit)),
+            SqlDeadLetters::read,
+            parameters));
   }
 
   private static DeadLetter read(ResultSet row) throws SQLException {
@@ -109,13 +108,12 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   private List<Count> count(String where, List<?> values) {
-    return admin.call(
-        sql ->
-            sql.query(
-                "SELECT consumer, count(*) FROM %s%s GROUP BY consumer ORDER BY 1"
-                    .formatted(table, where),
-                row -> new Count(row.getString(1), row.getLong(2)),
-                values));
+    return admin.call(sql ->
+        sql.query(
+            "SELECT consumer, count(*) FROM %s%s GROUP BY consumer ORDER BY 1"
+                .formatted(table, where),
+            row -> new Count(row.getString(1), row.getLong(2)),
+            values));
   }
 
   @Override
@@ -139,36 +137,34 @@ final class SqlDeadLetters implements DeadLetters {
    * letters, as the parameters for {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
-    return admin.call(
-        sql -> {
-          // Begin a transaction. If a statement fails, no explicit rollback is needed, because
-          // the connection is closed after a failure.
-          sql.connection().setAutoCommit(false);
-          List<List<String>> keys =
-              sql.query(
-                  "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"
-                      .formatted(table, selected),
-                  row -> List.of(row.getString(1), row.getString(2), row.getString(3)),
-                  parameters);
-          sql.update(statement.formatted(table) + selected, parameters);
-          for (List<String> key : keys) {
-            sql.update("UPDATE %s SET retry = 'requested'".formatted(table) + WAITING, key);
-          }
-          sql.connection().commit();
-          sql.connection().setAutoCommit(true);
-          return keys;
-        });
+    return admin.call(sql -> {
+      // Begin a transaction. If a statement fails, no explicit rollback is needed, because
+      // the connection is closed after a failure.
+      sql.connection().setAutoCommit(false);
+      List<List<String>> keys =
+          sql.query(
+              "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"
+                  .formatted(table, selected),
+              row -> List.of(row.getString(1), row.getString(2), row.getString(3)),
+              parameters);
+      sql.update(statement.formatted(table) + selected, parameters);
+      for (List<String> key : keys) {
+        sql.update("UPDATE %s SET retry = 'requested'".formatted(table) + WAITING, key);
+      }
+      sql.connection().commit();
+      sql.connection().setAutoCommit(true);
+      return keys;
+    });
   }
 
   @Override
   public long pending(List<String> consumers) {
     return admin
-        .call(
-            sql ->
-                sql.number(
-                    "SELECT count(*) FROM %s WHERE retry IS NOT NULL AND consumer IN (%s)"
-                        .formatted(table, Sql.marks(consumers)),
-                    consumers))
+        .call(sql ->
+            sql.number(
+                "SELECT count(*) FROM %s WHERE retry IS NOT NULL AND consumer IN (%s)"
+                    .formatted(table, Sql.marks(consumers)),
+                consumers))
         .orElseThrow();
   }
 }

@@ -28,18 +28,17 @@ final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
 
   @Override
   public List<Backlog> backlogs() {
-    return admin.call(
-        sql ->
-            sql.query(
-                "SELECT consumer, count(*), MIN(parked_at), %s FROM %s GROUP BY consumer ORDER BY 1"
-                    .formatted(sql.dialect().nowMicros(), table.with("parked")),
-                row ->
-                    new Backlog(
-                        row.getString(1),
-                        row.getLong(2),
-                        Sql.instant(row.getLong(3)),
-                        SqlOutboxAdmin.age(row.getLong(3), row.getLong(4)),
-                        false)));
+    return admin.call(sql ->
+        sql.query(
+            "SELECT consumer, count(*), MIN(parked_at), %s FROM %s GROUP BY consumer ORDER BY 1"
+                .formatted(sql.dialect().nowMicros(), table.with("parked")),
+            row ->
+                new Backlog(
+                    row.getString(1),
+                    row.getLong(2),
+                    Sql.instant(row.getLong(3)),
+                    SqlOutboxAdmin.age(row.getLong(3), row.getLong(4)),
+                    false)));
   }
 
   @Override
@@ -50,11 +49,10 @@ final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
   @Override
   public Map<String, List<String>> topics() {
     return admin
-        .call(
-            sql ->
-                sql.query(
-                    "SELECT DISTINCT consumer, topic FROM " + table.with("progress"),
-                    row -> Map.entry(row.getString(1), row.getString(2))))
+        .call(sql ->
+            sql.query(
+                "SELECT DISTINCT consumer, topic FROM " + table.with("progress"),
+                row -> Map.entry(row.getString(1), row.getString(2))))
         .stream()
         .collect(
             Collectors.groupingBy(

@@ -58,10 +58,9 @@ abstract class SqlInstallable implements Installable {
    * dropped the table.
    */
   long countIfExists(Table counted, String condition) {
-    return admin.call(
-        sql ->
-            installation.existing(sql).contains(counted)
-                ? sql.number("SELECT count(*) FROM " + counted + condition).orElseThrow()
-                : 0L);
+    return admin.call(sql ->
+        installation.existing(sql).contains(counted)
+            ? sql.number("SELECT count(*) FROM " + counted + condition).orElseThrow()
+            : 0L);
   }
 }

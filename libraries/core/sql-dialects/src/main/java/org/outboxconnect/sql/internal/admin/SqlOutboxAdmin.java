@@ -38,46 +38,45 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
   @Override
   public RelayStatus status() {
     List<ParkedEvents.Parked> oldestParked = parked().list(null, 1);
-    return admin.call(
-        sql -> {
-          long now = sql.now(table);
-          String unpublished =
-              "FROM %s WHERE published_at IS NULL"
-                  .formatted(
-                      sql.dialect().usingIndex(table.toString(), table.with("unpublished").name()));
-          String order = " ORDER BY " + sql.dialect().unpublishedOrder() + " ";
-          String first = order + sql.dialect().limit(1);
-          String oldest = "SELECT created_at " + unpublished + " AND replay IS NULL";
-          String notParked =
-              " AND id NOT IN (SELECT event_id FROM %s WHERE state = 'parked')"
-                  .formatted(table.with("parked"));
-          Errors errors =
-              sql
-                  .query(
-                      "SELECT publish_errors, last_error, last_error_at FROM %s WHERE last_error_at IS NOT NULL"
-                          .formatted(table.with("state")),
-                      row -> new Errors(row.getLong(1), row.getString(2), age(row.getLong(3), now)))
-                  .stream()
-                  .findFirst()
-                  .orElse(new Errors(0, "", null));
-          return RelayStatus.polled(
-              table.toString(),
-              sql.number(
-                      "SELECT count(*) FROM (SELECT position %s%s) waiting"
-                          .formatted(unpublished + order, sql.dialect().limit(MAX_COUNTED)))
-                  .orElseThrow(),
-              age(sql.number(oldest + first).orElse(now), now),
-              age(sql.number(oldest + notParked + first).orElse(now), now),
-              RelayStatus.Parked.of(
-                  sql.number("SELECT count(*) " + SqlParkedEvents.from(table)).orElseThrow(),
-                  oldestParked),
-              errors,
-              sql.query(
-                  "SELECT r.instance, count(*) FROM %s r JOIN %s b ON b.session_id = r.session_id WHERE r.expires_at > ? GROUP BY r.session_id, r.instance ORDER BY 1"
-                      .formatted(table.with("relay"), table.with("bucket")),
-                  row -> new Instance(RelayName.parse(row.getString(1)).instance(), row.getInt(2)),
-                  now));
-        });
+    return admin.call(sql -> {
+      long now = sql.now(table);
+      String unpublished =
+          "FROM %s WHERE published_at IS NULL"
+              .formatted(
+                  sql.dialect().usingIndex(table.toString(), table.with("unpublished").name()));
+      String order = " ORDER BY " + sql.dialect().unpublishedOrder() + " ";
+      String first = order + sql.dialect().limit(1);
+      String oldest = "SELECT created_at " + unpublished + " AND replay IS NULL";
+      String notParked =
+          " AND id NOT IN (SELECT event_id FROM %s WHERE state = 'parked')"
+              .formatted(table.with("parked"));
+      Errors errors =
+          sql
+              .query(
+                  "SELECT publish_errors, last_error, last_error_at FROM %s WHERE last_error_at IS NOT NULL"
+                      .formatted(table.with("state")),
+                  row -> new Errors(row.getLong(1), row.getString(2), age(row.getLong(3), now)))
+              .stream()
+              .findFirst()
+              .orElse(new Errors(0, "", null));
+      return RelayStatus.polled(
+          table.toString(),
+          sql.number(
+                  "SELECT count(*) FROM (SELECT position %s%s) waiting"
+                      .formatted(unpublished + order, sql.dialect().limit(MAX_COUNTED)))
+              .orElseThrow(),
+          age(sql.number(oldest + first).orElse(now), now),
+          age(sql.number(oldest + notParked + first).orElse(now), now),
+          RelayStatus.Parked.of(
+              sql.number("SELECT count(*) " + SqlParkedEvents.from(table)).orElseThrow(),
+              oldestParked),
+          errors,
+          sql.query(
+              "SELECT r.instance, count(*) FROM %s r JOIN %s b ON b.session_id = r.session_id WHERE r.expires_at > ? GROUP BY r.session_id, r.instance ORDER BY 1"
+                  .formatted(table.with("relay"), table.with("bucket")),
+              row -> new Instance(RelayName.parse(row.getString(1)).instance(), row.getInt(2)),
+              now));
+    });
   }
 
   static Duration age(long micros, long now) {
@@ -113,12 +112,10 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
                 .stream()
                 .findFirst(),
         history ->
-            admin.call(
-                sql ->
-                    sql.insertIfAbsent(
-                            "INSERT INTO %s (id, history) VALUES (1, ?)".formatted(replays),
-                            history)
-                        ? 1
-                        : sql.update("UPDATE %s SET history = ?".formatted(replays), history)));
+            admin.call(sql ->
+                sql.insertIfAbsent(
+                        "INSERT INTO %s (id, history) VALUES (1, ?)".formatted(replays), history)
+                    ? 1
+                    : sql.update("UPDATE %s SET history = ?".formatted(replays), history)));
   }
 }

@@ -32,23 +32,22 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
 
   @Override
   public List<Parked> list(@Nullable List<String> ids, long limit) {
-    return admin.call(
-        sql ->
-            sql.query(
-                "SELECT event_id, reason, attempts, first_at, last_at %s%s ORDER BY first_at, event_id %s"
-                    .formatted(
-                        from(outbox),
-                        ids == null ? "" : " AND event_id IN (" + Sql.marks(ids) + ")",
-                        sql.dialect().limit(limit)),
-                row ->
-                    new Parked(
-                        row.getString(1),
-                        outbox.toString(),
-                        row.getString(2),
-                        row.getInt(3),
-                        Sql.instant(row.getLong(4)),
-                        Sql.instant(row.getLong(5))),
-                ids == null ? List.of() : ids));
+    return admin.call(sql ->
+        sql.query(
+            "SELECT event_id, reason, attempts, first_at, last_at %s%s ORDER BY first_at, event_id %s"
+                .formatted(
+                    from(outbox),
+                    ids == null ? "" : " AND event_id IN (" + Sql.marks(ids) + ")",
+                    sql.dialect().limit(limit)),
+            row ->
+                new Parked(
+                    row.getString(1),
+                    outbox.toString(),
+                    row.getString(2),
+                    row.getInt(3),
+                    Sql.instant(row.getLong(4)),
+                    Sql.instant(row.getLong(5))),
+            ids == null ? List.of() : ids));
   }
 
   @Override
@@ -71,20 +70,19 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
         "SELECT count(*) FROM %s l WHERE l.published_at IS NULL AND l.position > e.position AND l.aggregate_type = e.aggregate_type AND l.aggregate_id = e.aggregate_id"
             .formatted(outbox);
     return admin
-        .call(
-            sql ->
-                sql.query(
-                    "SELECT aggregate_type, aggregate_id, event_type, created_at, %s, (%s) FROM %s e WHERE id = ?"
-                        .formatted(sql.dialect().bytesOf("payload"), later, outbox),
-                    row ->
-                        new Event(
-                            row.getString(1),
-                            row.getString(2),
-                            row.getString(3),
-                            Sql.instant(row.getLong(4)),
-                            row.getLong(5),
-                            row.getLong(6)),
-                    id))
+        .call(sql ->
+            sql.query(
+                "SELECT aggregate_type, aggregate_id, event_type, created_at, %s, (%s) FROM %s e WHERE id = ?"
+                    .formatted(sql.dialect().bytesOf("payload"), later, outbox),
+                row ->
+                    new Event(
+                        row.getString(1),
+                        row.getString(2),
+                        row.getString(3),
+                        Sql.instant(row.getLong(4)),
+                        row.getLong(5),
+                        row.getLong(6)),
+                id))
         .stream()
         .findFirst();
   }
@@ -92,12 +90,11 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
   @Override
   public Optional<Content> content(String id) {
     return admin
-        .call(
-            sql ->
-                sql.query(
-                    "SELECT headers, payload FROM %s WHERE id = ?".formatted(outbox),
-                    row -> new Content(row.getString(1), row.getString(2)),
-                    id))
+        .call(sql ->
+            sql.query(
+                "SELECT headers, payload FROM %s WHERE id = ?".formatted(outbox),
+                row -> new Content(row.getString(1), row.getString(2)),
+                id))
         .stream()
         .findFirst();
   }
@@ -105,28 +102,26 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
   @Override
   public void correct(String id, Map<String, String> columns) {
     List<String> names = COLUMNS.stream().filter(columns::containsKey).toList();
-    admin.call(
-        sql ->
-            sql.update(
-                "UPDATE %s SET %s WHERE id = ? AND published_at IS NULL AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
-                    .formatted(
-                        outbox,
-                        names.stream().map(name -> name + " = ?").collect(Collectors.joining(", ")),
-                        outbox.with("parked")),
-                names.stream().map(columns::get).toList(),
-                id,
-                id));
+    admin.call(sql ->
+        sql.update(
+            "UPDATE %s SET %s WHERE id = ? AND published_at IS NULL AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
+                .formatted(
+                    outbox,
+                    names.stream().map(name -> name + " = ?").collect(Collectors.joining(", ")),
+                    outbox.with("parked")),
+            names.stream().map(columns::get).toList(),
+            id,
+            id));
   }
 
   @Override
   public void release(List<String> ids) {
     for (List<String> chunk : Sql.chunks(ids, Sql.MAX_LIST)) {
-      admin.call(
-          sql ->
-              sql.update(
-                  "UPDATE %s SET state = 'released' WHERE state = 'parked' AND event_id IN (%s)"
-                      .formatted(outbox.with("parked"), Sql.marks(chunk)),
-                  chunk));
+      admin.call(sql ->
+          sql.update(
+              "UPDATE %s SET state = 'released' WHERE state = 'parked' AND event_id IN (%s)"
+                  .formatted(outbox.with("parked"), Sql.marks(chunk)),
+              chunk));
     }
   }
 
@@ -140,17 +135,16 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
   public void discard(List<String> ids) {
     Table parked = outbox.with("parked");
     for (String id : ids) {
-      admin.call(
-          sql -> {
-            sql.update(
-                "UPDATE %s SET published_at = %s, replay = ? WHERE id = ? AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
-                    .formatted(outbox, sql.dialect().nowMicros(), parked),
-                ReplayHeaders.DISCARDED,
-                id,
-                id);
-            return sql.update(
-                "DELETE FROM %s WHERE event_id = ? AND state = 'parked'".formatted(parked), id);
-          });
+      admin.call(sql -> {
+        sql.update(
+            "UPDATE %s SET published_at = %s, replay = ? WHERE id = ? AND EXISTS (SELECT 1 FROM %s WHERE event_id = ? AND state = 'parked')"
+                .formatted(outbox, sql.dialect().nowMicros(), parked),
+            ReplayHeaders.DISCARDED,
+            id,
+            id);
+        return sql.update(
+            "DELETE FROM %s WHERE event_id = ? AND state = 'parked'".formatted(parked), id);
+      });
     }
   }
 

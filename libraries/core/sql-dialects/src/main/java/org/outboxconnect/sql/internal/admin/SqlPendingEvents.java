@@ -44,18 +44,17 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
   }
 
   private List<Row> page(long after) {
-    return admin.call(
-        sql ->
-            sql.query(
-                PAGE.formatted(outbox.with("parked"), outbox, sql.dialect().limit(PAGE_ROWS)),
-                row ->
-                    new Row(
-                        row.getLong(1),
-                        row.getString(2),
-                        row.getString(3),
-                        row.getString(4),
-                        row.getString(5)),
-                after));
+    return admin.call(sql ->
+        sql.query(
+            PAGE.formatted(outbox.with("parked"), outbox, sql.dialect().limit(PAGE_ROWS)),
+            row ->
+                new Row(
+                    row.getLong(1),
+                    row.getString(2),
+                    row.getString(3),
+                    row.getString(4),
+                    row.getString(5)),
+            after));
   }
 
   @Override
@@ -106,16 +105,14 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
    * update.
    */
   private int update(Pending event, String set, List<?> values) {
-    return admin.call(
-        sql -> {
-          int changed =
-              sql.update(
-                  "UPDATE %s SET %s WHERE id = ? AND published_at IS NULL".formatted(outbox, set),
-                  values,
-                  event.id());
+    return admin.call(sql -> {
+      int changed =
           sql.update(
-              "DELETE FROM %s WHERE event_id = ?".formatted(outbox.with("parked")), event.id());
-          return changed;
-        });
+              "UPDATE %s SET %s WHERE id = ? AND published_at IS NULL".formatted(outbox, set),
+              values,
+              event.id());
+      sql.update("DELETE FROM %s WHERE event_id = ?".formatted(outbox.with("parked")), event.id());
+      return changed;
+    });
   }
 }

@@ -92,13 +92,12 @@ final class SqlReplay implements OutboxAdmin.Replay {
   public Map<String, Long> remaining() {
     Map<String, Long> counts = new TreeMap<>();
     admin
-        .call(
-            sql ->
-                sql.query(
-                    "SELECT aggregate_type, count(*) FROM %s WHERE %s GROUP BY aggregate_type"
-                        .formatted(outbox, condition),
-                    row -> Map.entry(row.getString(1), row.getLong(2)),
-                    parameters))
+        .call(sql ->
+            sql.query(
+                "SELECT aggregate_type, count(*) FROM %s WHERE %s GROUP BY aggregate_type"
+                    .formatted(outbox, condition),
+                row -> Map.entry(row.getString(1), row.getLong(2)),
+                parameters))
         .forEach(count -> counts.put(count.getKey(), count.getValue()));
     return counts;
   }
@@ -110,25 +109,24 @@ final class SqlReplay implements OutboxAdmin.Replay {
    */
   @Override
   public int advance(int limit) {
-    return admin.call(
-        sql -> {
-          String next =
-              "SELECT position FROM %s WHERE position > ? AND %s ORDER BY position %s"
-                  .formatted(outbox, condition, sql.dialect().limit(Math.min(limit, Sql.MAX_LIST)));
-          String update =
-              "UPDATE %s SET published_at = NULL, replay = ? WHERE position IN (%s) AND "
-                  + OTHER_REPLAY;
-          String table = sql.dialect().usingIndex(outbox.toString(), null);
-          int taken = 0;
-          while (taken == 0) {
-            List<Long> positions = sql.query(next, row -> row.getLong(1), after, parameters);
-            if (positions.isEmpty()) {
-              break;
-            }
-            taken = sql.update(update.formatted(table, Sql.numbers(positions)), headers, headers);
-            after = positions.get(positions.size() - 1);
-          }
-          return taken;
-        });
+    return admin.call(sql -> {
+      String next =
+          "SELECT position FROM %s WHERE position > ? AND %s ORDER BY position %s"
+              .formatted(outbox, condition, sql.dialect().limit(Math.min(limit, Sql.MAX_LIST)));
+      String update =
+          "UPDATE %s SET published_at = NULL, replay = ? WHERE position IN (%s) AND "
+              + OTHER_REPLAY;
+      String table = sql.dialect().usingIndex(outbox.toString(), null);
+      int taken = 0;
+      while (taken == 0) {
+        List<Long> positions = sql.query(next, row -> row.getLong(1), after, parameters);
+        if (positions.isEmpty()) {
+          break;
+        }
+        taken = sql.update(update.formatted(table, Sql.numbers(positions)), headers, headers);
+        after = positions.get(positions.size() - 1);
+      }
+      return taken;
+    });
   }
 }

@@ -90,9 +90,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
             (MethodIntrospector.MetadataLookup<Idempotent>)
                 method -> AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class));
     synchronized (lastFound) {
-      annotated.forEach(
-          (method, annotation) ->
-              lastFound.put(method, new IdempotentMethod(bean, method, annotation)));
+      annotated.forEach((method, annotation) ->
+          lastFound.put(method, new IdempotentMethod(bean, method, annotation)));
     }
     return super.postProcessAfterInitialization(bean, name);
   }
@@ -108,12 +107,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     synchronized (lastFound) {
       methods =
           lastFound.values().stream()
-              .filter(
-                  each ->
-                      each.method.equals(element)
-                          || (each.beanClass.equals(element)
-                              && AnnotatedElementUtils.hasAnnotation(
-                                  each.method, KafkaHandler.class)))
+              .filter(each ->
+                  each.method.equals(element)
+                      || (each.beanClass.equals(element)
+                          && AnnotatedElementUtils.hasAnnotation(each.method, KafkaHandler.class)))
               .toList();
     }
     if (methods.isEmpty()) {
@@ -200,10 +197,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     checks.report(
         missed.stream()
-            .map(
-                each ->
-                    each
-                        + " has no inbox, because Spring Kafka has not passed its @KafkaListener to the starter. [Hint: put both annotations on the bean's own class or method]")
+            .map(each ->
+                each
+                    + " has no inbox, because Spring Kafka has not passed its @KafkaListener to the starter. [Hint: put both annotations on the bean's own class or method]")
             .toList());
   }
 
@@ -299,10 +295,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     String mainId = each.container.getMainListenerId();
     return mainId != null
         && context.getBeanProvider(DestinationTopicResolver.class).stream()
-            .flatMap(
-                resolver ->
-                    each.topics().stream()
-                        .map(topic -> resolver.getDestinationTopicByName(mainId, topic)))
+            .flatMap(resolver ->
+                each.topics().stream()
+                    .map(topic -> resolver.getDestinationTopicByName(mainId, topic)))
             .anyMatch(DestinationTopic::isDltTopic);
   }
 

@@ -101,10 +101,9 @@ final class IdempotentMethod {
    */
   boolean hasContainer() {
     return Stream.of(method, beanClass)
-        .anyMatch(
-            each ->
-                MergedAnnotations.from(each, SearchStrategy.TYPE_HIERARCHY)
-                    .isPresent(KafkaListener.class));
+        .anyMatch(each ->
+            MergedAnnotations.from(each, SearchStrategy.TYPE_HIERARCHY)
+                .isPresent(KafkaListener.class));
   }
 
   private void requireSynchronous() {
@@ -156,12 +155,11 @@ final class IdempotentMethod {
         .map(found -> found.group(1))
         .filter(name -> name != null && !names.contains(name) && !name.matches("[ap]\\d+|this"))
         .findFirst()
-        .ifPresent(
-            name -> {
-              throw refusal(
-                  "has no parameter #%s for its id. [Hint: use one of %s, or #p0 for the first]"
-                      .formatted(name, names));
-            });
+        .ifPresent(name -> {
+          throw refusal(
+              "has no parameter #%s for its id. [Hint: use one of %s, or #p0 for the first]"
+                  .formatted(name, names));
+        });
     if (!annotation.id().contains("#")) {
       throw refusal(
           "has an id without a parameter, so all records would be duplicates. [Hint: write it as in #order.id]");
@@ -187,10 +185,9 @@ final class IdempotentMethod {
                 type -> Iterable.class.isAssignableFrom(type) && type.isAssignableFrom(List.class))
         || types.stream().anyMatch(Class::isArray)
         || types.stream()
-            .anyMatch(
-                type ->
-                    Stream.of(ConsumerRecords.class, Message.class, Map.class, Set.class)
-                        .anyMatch(whole -> whole.isAssignableFrom(type)))) {
+            .anyMatch(type ->
+                Stream.of(ConsumerRecords.class, Message.class, Map.class, Set.class)
+                    .anyMatch(whole -> whole.isAssignableFrom(type)))) {
       throw refusal(
           "takes its batch in a form from which duplicates cannot be removed. [Hint: take a List of payloads, messages or ConsumerRecords, and each header as a List]");
     }

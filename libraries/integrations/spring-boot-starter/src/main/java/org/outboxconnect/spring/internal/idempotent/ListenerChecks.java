@@ -71,10 +71,9 @@ final class ListenerChecks {
       report(
           Stream.of(child.getBeanDefinitionNames())
               .filter(name -> isIdempotent(child, name))
-              .map(
-                  name ->
-                      "Bean [%s] is in a child context without the starter, so its @Idempotent has no effect. [Hint: declare it in the application's own context]"
-                          .formatted(name))
+              .map(name ->
+                  "Bean [%s] is in a child context without the starter, so its @Idempotent has no effect. [Hint: declare it in the application's own context]"
+                      .formatted(name))
               .toList());
     }
   }

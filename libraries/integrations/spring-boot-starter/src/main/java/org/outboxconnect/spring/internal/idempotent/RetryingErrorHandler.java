@@ -157,9 +157,8 @@ final class RetryingErrorHandler implements CommonErrorHandler {
 
   private static Map<TopicPartition, Long> firstOffsets(List<ConsumerRecord<?, ?>> records) {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-    records.forEach(
-        each ->
-            offsets.putIfAbsent(new TopicPartition(each.topic(), each.partition()), each.offset()));
+    records.forEach(each ->
+        offsets.putIfAbsent(new TopicPartition(each.topic(), each.partition()), each.offset()));
     return offsets;
   }
 
@@ -168,18 +167,17 @@ final class RetryingErrorHandler implements CommonErrorHandler {
       Map<TopicPartition, Long> offsets,
       Exception failure,
       MessageListenerContainer container) {
-    offsets.forEach(
-        (partition, offset) -> {
-          int attempts = failedAttempts(partition, offset) + 1;
-          failures.put(partition, new Failure(offset, attempts));
-          pause(container, partition, backoffMillis(attempts));
-          if (attempts % ATTEMPTS_PER_LOG_LINE == 1) {
-            LOG.error(
-                logsMessages ? failure : new Redacted(failure, Failures::describe),
-                "%s %s@%d has failed in group [%s], at attempt %d. It is retried until it succeeds, and the later records of its partition wait. [Hint: to move a record that keeps failing to a dead-letter topic, define a DefaultErrorHandler bean with a DeadLetterPublishingRecoverer; see docs/guides/spring-boot-consuming.md#failures-of-an-idempotent-listener]"
-                    .formatted(subject, partition, offset, container.getGroupId(), attempts));
-          }
-        });
+    offsets.forEach((partition, offset) -> {
+      int attempts = failedAttempts(partition, offset) + 1;
+      failures.put(partition, new Failure(offset, attempts));
+      pause(container, partition, backoffMillis(attempts));
+      if (attempts % ATTEMPTS_PER_LOG_LINE == 1) {
+        LOG.error(
+            logsMessages ? failure : new Redacted(failure, Failures::describe),
+            "%s %s@%d has failed in group [%s], at attempt %d. It is retried until it succeeds, and the later records of its partition wait. [Hint: to move a record that keeps failing to a dead-letter topic, define a DefaultErrorHandler bean with a DeadLetterPublishingRecoverer; see docs/guides/spring-boot-consuming.md#failures-of-an-idempotent-listener]"
+                .formatted(subject, partition, offset, container.getGroupId(), attempts));
+      }
+    });
   }
 
   private int failedAttempts(TopicPartition partition, long offset) {

@@ -94,11 +94,10 @@ final class SharedNames {
 
   private static boolean diverge(String first, String second) {
     return IntStream.range(0, Math.min(first.length(), second.length()))
-        .anyMatch(
-            i ->
-                first.charAt(i) != second.charAt(i)
-                    && first.charAt(i) != '.'
-                    && second.charAt(i) != '.');
+        .anyMatch(i ->
+            first.charAt(i) != second.charAt(i)
+                && first.charAt(i) != '.'
+                && second.charAt(i) != '.');
   }
 
   private static List<TopicPartition> partitions(IdempotentContainer hooked) {

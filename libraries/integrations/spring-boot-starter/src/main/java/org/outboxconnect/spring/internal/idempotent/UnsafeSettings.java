@@ -48,7 +48,8 @@ final class UnsafeSettings {
           observationRegistry offsetAndMetadataProvider pauseImmediate pollTimeout
           pollTimeoutWhilePaused recordObservationsInBatch restartAfterAuthExceptions scheduler
           shutdownTimeout stopContainerWhenFenced stopImmediate subBatchPerPartition
-          syncCommitTimeout syncCommits"""
+          syncCommitTimeout syncCommits\
+          """
               .split("\\s+", -1));
 
   private static final Set<Class<?>> PROVEN_ADAPTERS =
@@ -128,15 +129,12 @@ final class UnsafeSettings {
     BeanWrapper defaults = new BeanWrapperImpl(new ContainerProperties("any"));
     return Stream.of(actual.getPropertyDescriptors())
         .map(PropertyDescriptor::getName)
-        .filter(
-            name ->
-                defaults.isReadableProperty(name)
-                    && defaults.isWritableProperty(name)
-                    && !PROVEN_PROPERTIES.contains(name))
-        .filter(
-            name ->
-                !Objects.deepEquals(
-                    actual.getPropertyValue(name), defaults.getPropertyValue(name)));
+        .filter(name ->
+            defaults.isReadableProperty(name)
+                && defaults.isWritableProperty(name)
+                && !PROVEN_PROPERTIES.contains(name))
+        .filter(name ->
+            !Objects.deepEquals(actual.getPropertyValue(name), defaults.getPropertyValue(name)));
   }
 
   private static List<String> ofAdapters(IdempotentContainer hooked) {
@@ -150,10 +148,9 @@ final class UnsafeSettings {
       adapters.add(hooked.container.getContainerProperties().getMessageListener());
     }
     return adapters.stream()
-        .map(
-            adapter ->
-                "is called through %s, which can change its records or its thread. [Hint: use an interceptor, a RecordFilterStrategy or a message converter instead]"
-                    .formatted(adapter.getClass().getName()))
+        .map(adapter ->
+            "is called through %s, which can change its records or its thread. [Hint: use an interceptor, a RecordFilterStrategy or a message converter instead]"
+                .formatted(adapter.getClass().getName()))
         .toList();
   }
 

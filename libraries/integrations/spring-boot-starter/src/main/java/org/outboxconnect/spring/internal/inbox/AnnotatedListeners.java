@@ -91,19 +91,18 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
       // class path.
       LogFactory.getLog(getClass()).debug("Cannot inspect bean " + beanName, unresolvable);
     }
-    found.forEach(
-        (method, annotation) ->
-            byConsumer
-                .computeIfAbsent(resolve(annotation.consumer()), unused -> new ArrayList<>())
-                .add(
-                    new ListenerMethod(
-                        context.getBean(beanName),
-                        method,
-                        annotation,
-                        this::resolve,
-                        event -> event.topic(context, outbox),
-                        subtypes,
-                        () -> reader(resolve(annotation.deserializer())))));
+    found.forEach((method, annotation) ->
+        byConsumer
+            .computeIfAbsent(resolve(annotation.consumer()), unused -> new ArrayList<>())
+            .add(
+                new ListenerMethod(
+                    context.getBean(beanName),
+                    method,
+                    annotation,
+                    this::resolve,
+                    event -> event.topic(context, outbox),
+                    subtypes,
+                    () -> reader(resolve(annotation.deserializer())))));
   }
 
   private ListenerMethod.Reader reader(String deserializer) {

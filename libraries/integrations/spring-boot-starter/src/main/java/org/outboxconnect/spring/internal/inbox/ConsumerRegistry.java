@@ -168,11 +168,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
       FailureAction standard = policy.decide(message, failure);
       return dispatch
           .action(message, failure.getCause())
-          .or(
-              () ->
-                  standard == FailureAction.WAIT
-                      ? Optional.empty()
-                      : dispatch.action(message, failure))
+          .or(() ->
+              standard == FailureAction.WAIT ? Optional.empty() : dispatch.action(message, failure))
           .orElse(standard);
     }
     return dispatch.action(message, failure).orElseGet(() -> policy.decide(message, failure));
@@ -276,13 +273,11 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   public RedriveResult redrive(String consumer) {
     Subscription subscription =
         named(consumer)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "There is no inbox consumer [%s]. [Hint: use one of %s]"
-                            .formatted(
-                                consumer,
-                                subscriptions().stream().map(Subscription::name).toList())));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "There is no inbox consumer [%s]. [Hint: use one of %s]"
+                        .formatted(
+                            consumer, subscriptions().stream().map(Subscription::name).toList())));
     return DeadLetters.redrive(
         builder(subscription, "redrive").filter(letter -> isRedriven(subscription, letter)));
   }

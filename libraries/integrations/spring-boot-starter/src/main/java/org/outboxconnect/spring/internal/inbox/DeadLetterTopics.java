@@ -32,10 +32,9 @@ final class DeadLetterTopics {
     Map<String, Object> settings = subscription.kafka("admin");
     settings
         .keySet()
-        .removeIf(
-            key ->
-                ConsumerConfig.configNames().contains(key)
-                    && !AdminClientConfig.configNames().contains(key));
+        .removeIf(key ->
+            ConsumerConfig.configNames().contains(key)
+                && !AdminClientConfig.configNames().contains(key));
     Admin admin = Admin.create(settings);
     try {
       while (!tryToCreate(admin, topic)) {

@@ -137,11 +137,10 @@ final class EventRoutes {
         ? declaredTopics
         : EventClass.of(event)
             .map(found -> List.of(topicOf.apply(found)))
-            .orElseThrow(
-                () ->
-                    refuse.apply(
-                        "has no topic for [%s]. [Hint: annotate the event class with @AggregateEvent, or set topics]"
-                            .formatted(event.getTypeName())));
+            .orElseThrow(() ->
+                refuse.apply(
+                    "has no topic for [%s]. [Hint: annotate the event class with @AggregateEvent, or set topics]"
+                        .formatted(event.getTypeName())));
   }
 
   Set<String> topics() {
@@ -175,31 +174,27 @@ final class EventRoutes {
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()
-        .filter(
-            own ->
-                EventClass.of(own.getValue())
-                    .filter(event -> event.types().indexOf(own.getKey().type) > 0)
-                    .isPresent())
-        .filter(
-            own ->
-                Optional.ofNullable(other.classes.get(own.getKey()))
-                    .filter(theirs -> theirs != own.getValue())
-                    .flatMap(EventClass::of)
-                    .isPresent())
+        .filter(own ->
+            EventClass.of(own.getValue())
+                .filter(event -> event.types().indexOf(own.getKey().type) > 0)
+                .isPresent())
+        .filter(own ->
+            Optional.ofNullable(other.classes.get(own.getKey()))
+                .filter(theirs -> theirs != own.getValue())
+                .flatMap(EventClass::of)
+                .isPresent())
         .map(own -> String.valueOf(own.getKey().type))
         .findFirst();
   }
 
   boolean overlaps(EventRoutes other) {
     return classes.keySet().stream()
-        .anyMatch(
-            own ->
-                other.classes.keySet().stream()
-                    .anyMatch(
-                        theirs ->
-                            own.topic.equals(theirs.topic)
-                                && (own.type == null
-                                    || theirs.type == null
-                                    || own.type.equals(theirs.type))));
+        .anyMatch(own ->
+            other.classes.keySet().stream()
+                .anyMatch(theirs ->
+                    own.topic.equals(theirs.topic)
+                        && (own.type == null
+                            || theirs.type == null
+                            || own.type.equals(theirs.type))));
   }
 }

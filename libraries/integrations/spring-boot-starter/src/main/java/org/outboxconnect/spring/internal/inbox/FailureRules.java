@@ -30,17 +30,16 @@ record FailureRules(Map<Class<?>, FailureAction> actions) {
             listener.waitOn(),
             FailureAction.DEAD_LETTER,
             listener.deadLetterOn())
-        .forEach(
-            (action, types) -> {
-              for (Class<?> type : types) {
-                if (actions.getOrDefault(type, action) != action) {
-                  throw refuse.apply(
-                      "names %s in two attributes. [Hint: keep it in one of retryOn, waitOn and deadLetterOn]"
-                          .formatted(type.getName()));
-                }
-                actions.put(type, action);
-              }
-            });
+        .forEach((action, types) -> {
+          for (Class<?> type : types) {
+            if (actions.getOrDefault(type, action) != action) {
+              throw refuse.apply(
+                  "names %s in two attributes. [Hint: keep it in one of retryOn, waitOn and deadLetterOn]"
+                      .formatted(type.getName()));
+            }
+            actions.put(type, action);
+          }
+        });
     return new FailureRules(actions);
   }
 

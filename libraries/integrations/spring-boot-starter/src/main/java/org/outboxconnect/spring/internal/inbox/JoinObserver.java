@@ -87,11 +87,10 @@ final class JoinObserver implements BeanPostProcessor {
     Runnable proxy = (Runnable) proxies.getProxy();
     proxy.run();
     AtomicInteger asked = new AtomicInteger();
-    interceptor.setTransactionAttributeSource(
-        (method, type) -> {
-          asked.incrementAndGet();
-          return null;
-        });
+    interceptor.setTransactionAttributeSource((method, type) -> {
+      asked.incrementAndGet();
+      return null;
+    });
     proxy.run();
     proxy.run();
     if (asked.get() < 2) {

@@ -50,7 +50,8 @@ final class ListenerGuard {
       SELECT FROM pg_catalog.pg_locks JOIN pg_catalog.pg_class AS class ON class.oid = relation
       WHERE pid = pg_catalog.pg_backend_pid() AND locktype = 'relation' AND pg_catalog.age(class.xmin) > 0
         AND relkind IN ('r', 'p') AND relpersistence <> 't'
-        AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')""";
+        AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')\
+      """;
 
   // The listener call that is running on this thread. The ThreadLocal is not static, because each
   // application context needs its own. It does not leak, because its value is removed after use.

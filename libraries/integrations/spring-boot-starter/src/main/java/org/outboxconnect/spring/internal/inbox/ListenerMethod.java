@@ -190,12 +190,11 @@ final class ListenerMethod {
   void requireDistinctTypes(ListenerMethod other) {
     routes
         .reusedFormerType(other.routes)
-        .ifPresent(
-            type -> {
-              throw invalid(
-                  "takes the former type [%s], which is also a type of another event of [%s]. [Hint: never reuse the name of an event type]"
-                      .formatted(type, other));
-            });
+        .ifPresent(type -> {
+          throw invalid(
+              "takes the former type [%s], which is also a type of another event of [%s]. [Hint: never reuse the name of an event type]"
+                  .formatted(type, other));
+        });
   }
 
   boolean overlaps(ListenerMethod other) {

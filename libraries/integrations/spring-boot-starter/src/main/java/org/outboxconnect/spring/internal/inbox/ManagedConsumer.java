@@ -55,10 +55,9 @@ final class ManagedConsumer {
     threads = List.of();
     return CompletableFuture.allOf(
         stopping.stream()
-            .map(
-                thread ->
-                    CompletableFuture.runAsync(
-                        thread::stop, task -> new Thread(task, "inbox-stop").start()))
+            .map(thread ->
+                CompletableFuture.runAsync(
+                    thread::stop, task -> new Thread(task, "inbox-stop").start()))
             .toArray(CompletableFuture<?>[]::new));
   }
 }

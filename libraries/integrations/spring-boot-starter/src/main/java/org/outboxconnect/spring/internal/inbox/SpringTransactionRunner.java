@@ -62,13 +62,12 @@ final class SpringTransactionRunner implements TransactionRunner {
   SpringTransactionRunner(BeanFactory beans) {
     this.beans = beans;
     primary =
-        SingletonSupplier.of(
-            () ->
-                new Target(
-                    unique(
-                        beans.getBeanProvider(PlatformTransactionManager.class),
-                        "PlatformTransactionManager"),
-                    unique(beans.getBeanProvider(DataSource.class), "DataSource")));
+        SingletonSupplier.of(() ->
+            new Target(
+                unique(
+                    beans.getBeanProvider(PlatformTransactionManager.class),
+                    "PlatformTransactionManager"),
+                unique(beans.getBeanProvider(DataSource.class), "DataSource")));
   }
 
   private Target current() {

@@ -58,10 +58,9 @@ final class Subtypes {
         .filter(name -> !name.isEmpty())
         .distinct()
         .flatMap(name -> scanner.findCandidateComponents(name).stream())
-        .<Class<?>>map(
-            found ->
-                ClassUtils.resolveClassName(
-                    requireNonNull(found.getBeanClassName()), resources.getClassLoader()))
+        .<Class<?>>map(found ->
+            ClassUtils.resolveClassName(
+                requireNonNull(found.getBeanClassName()), resources.getClassLoader()))
         .filter(found -> type.isAssignableFrom(found) && !Modifier.isAbstract(found.getModifiers()))
         .toList();
   }

@@ -28,7 +28,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
         pg_catalog.has_schema_privilege(home.oid, 'USAGE'), nspname = ANY (pg_catalog.current_schemas(false)),
         pg_catalog.pg_has_role(relowner, 'USAGE')
       FROM pg_catalog.pg_namespace AS home JOIN pg_catalog.pg_class AS class ON relnamespace = home.oid
-      WHERE nspname = ? AND relname = 'outbox_pkey'""";
+      WHERE nspname = ? AND relname = 'outbox_pkey'\
+      """;
 
   /**
    * Selects the first schema of the search path, which identifies this service. The query also
@@ -38,7 +39,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   private static final String OWN_SCHEMA =
       """
       SELECT CASE WHEN first IN ('$user', '') THEN coalesce(current_schema(), '')::text ELSE first END
-      FROM pg_catalog.btrim(pg_catalog.split_part(pg_catalog.current_setting('search_path'), ',', 1), '" ') AS first""";
+      FROM pg_catalog.btrim(pg_catalog.split_part(pg_catalog.current_setting('search_path'), ',', 1), '" ') AS first\
+      """;
 
   private static final String WRITE =
       "SELECT pg_catalog.format('COMMENT ON INDEX outbox_pkey IS %L', ?::text)";

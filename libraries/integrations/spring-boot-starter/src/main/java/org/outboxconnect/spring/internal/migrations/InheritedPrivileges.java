@@ -36,13 +36,15 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
         UNION ALL SELECT proname, pronamespace, proacl, false FROM pg_catalog.pg_proc
       ) AS object (name, home, acl, is_table)
       JOIN pg_catalog.pg_namespace ON pg_namespace.oid = home, pg_catalog.aclexplode(acl)
-      WHERE nspname = ? AND pg_catalog.starts_with(name, ?) AND (is_table OR grantee <> 0)""";
+      WHERE nspname = ? AND pg_catalog.starts_with(name, ?) AND (is_table OR grantee <> 0)\
+      """;
 
   /** Adds the objects that are generated for the first outbox, which the inventory omits. */
   private static final String GENERATED =
       """
       UNION SELECT CASE kind WHEN 'TABLE' THEN pg_catalog.to_regclass(name) END,
-        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants('outbox')""";
+        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants('outbox')\
+      """;
 
   /** Its arguments are the part's name, further objects, the logins and the holders. */
   private static final String REVOKE =
@@ -98,7 +100,8 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
           END IF;
         END LOOP;
       END
-      $block$""";
+      $block$\
+      """;
 
   /**
    * Returns a function that maps a migration's version to the SQL to run in its transaction. Only

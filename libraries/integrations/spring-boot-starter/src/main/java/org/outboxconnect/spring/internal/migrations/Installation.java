@@ -42,7 +42,8 @@ final class Installation {
       SELECT EXISTS (
         SELECT FROM pg_catalog.pg_proc AS function JOIN pg_catalog.pg_namespace AS home ON home.oid = pronamespace, pg_catalog.parse_ident(?) AS name
         WHERE proname = name[cardinality(name)] || '_append' AND pronargs = 6
-          AND CASE cardinality(name) WHEN 1 THEN nspname = ANY (current_schemas(false)) ELSE nspname = name[1] END)""";
+          AND CASE cardinality(name) WHEN 1 THEN nspname = ANY (current_schemas(false)) ELSE nspname = name[1] END)\
+      """;
 
   private final JdbcTemplate jdbc;
   private final OutboxProperties properties;

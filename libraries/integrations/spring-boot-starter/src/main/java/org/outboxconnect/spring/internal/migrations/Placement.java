@@ -43,7 +43,8 @@ record Placement(
         WHERE nspname = ? AND pg_catalog.has_schema_privilege(home.oid, 'USAGE') AND (? OR EXISTS (
           SELECT FROM pg_catalog.pg_proc
           WHERE pronamespace = home.oid AND proname IN ('outbox_append', 'outbox_polling_register', 'outbox_cleanup')
-            AND pg_catalog.has_function_privilege(oid, 'EXECUTE'))))""";
+            AND pg_catalog.has_function_privilege(oid, 'EXECUTE'))))\
+      """;
 
   /**
    * Whether the installation in a schema may be this service's. That requires the privilege to
@@ -60,7 +61,8 @@ record Placement(
           WHERE relnamespace = home.oid AND relname = 'inbox' AND ? AND pg_catalog.has_table_privilege(oid, 'INSERT')
         ) AS writable (owner)
         WHERE nspname = ? AND pg_catalog.has_schema_privilege(home.oid, 'USAGE')
-          AND (current_schema() = 'public' OR NOT pg_catalog.pg_has_role(owner, 'USAGE')))""";
+          AND (current_schema() = 'public' OR NOT pg_catalog.pg_has_role(owner, 'USAGE')))\
+      """;
 
   private static final Log LOG = LogFactory.getLog(Placement.class);
 
@@ -179,10 +181,9 @@ record Placement(
    */
   Optional<String> found() {
     return onPath()
-        .or(
-            () ->
-                Optional.of(Installations.OWN_SCHEMA)
-                    .filter(own -> isGranted && homes().contains(own)));
+        .or(() ->
+            Optional.of(Installations.OWN_SCHEMA)
+                .filter(own -> isGranted && homes().contains(own)));
   }
 
   private boolean hasUnusedOwnSchema() {

@@ -114,12 +114,11 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
         .filter(
             names -> resolve(environment, names.get(0)).orElse("").startsWith("jdbc:postgresql:"))
         .findFirst()
-        .map(
-            names ->
-                new PrivateDatabase(
-                    environment.getRequiredProperty(names.get(0)),
-                    resolve(environment, names.get(1)).orElse(null),
-                    resolve(environment, names.get(2)).orElse(null)));
+        .map(names ->
+            new PrivateDatabase(
+                environment.getRequiredProperty(names.get(0)),
+                resolve(environment, names.get(1)).orElse(null),
+                resolve(environment, names.get(2)).orElse(null)));
   }
 
   /**
@@ -181,10 +180,9 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
             chosenUrl
                 .or(this::jdbcUrl)
                 .or(() -> configuredUrl)
-                .map(
-                    url ->
-                        new PrivateDatabase(
-                            url, text("user").orElse(null), text("password").orElse(null)));
+                .map(url ->
+                    new PrivateDatabase(
+                        url, text("user").orElse(null), text("password").orElse(null)));
       } else if (chosenUrl.isPresent()) {
         database =
             Optional.of(

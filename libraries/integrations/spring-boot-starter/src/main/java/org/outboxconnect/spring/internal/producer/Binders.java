@@ -80,13 +80,12 @@ final class Binders {
     Binder.get(context.getEnvironment())
         .bind("spring.cloud.stream.kafka", Bindable.mapOf(String.class, String.class))
         .orElse(Map.of())
-        .forEach(
-            (key, size) -> {
-              if (key.endsWith(".producer.configuration." + Connection.SIZE)
-                  && Connection.bytes(size) > Connection.bytes(settings.get(Connection.SIZE))) {
-                settings.put(Connection.SIZE, size);
-              }
-            });
+        .forEach((key, size) -> {
+          if (key.endsWith(".producer.configuration." + Connection.SIZE)
+              && Connection.bytes(size) > Connection.bytes(settings.get(Connection.SIZE))) {
+            settings.put(Connection.SIZE, size);
+          }
+        });
   }
 
   private static Object call(Object target, String method, Object... arguments)

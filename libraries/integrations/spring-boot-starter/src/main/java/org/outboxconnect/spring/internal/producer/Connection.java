@@ -50,12 +50,11 @@ record Connection(String name, Map<String, Object> settings) {
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();
-    settings.forEach(
-        (key, value) -> {
-          if (key.matches("(security|ssl|sasl)\\..*") && value != null) {
-            security.put(key, value.toString());
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (key.matches("(security|ssl|sasl)\\..*") && value != null) {
+        security.put(key, value.toString());
+      }
+    });
     // Blank out the class name of the SSL engine factory, so that it does not affect comparisons.
     // Spring Boot and the starter use different factory classes for the same SSL bundle.
     security.replace("ssl.engine.factory.class", "");

@@ -63,9 +63,8 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
                 factory.getValueSerializer() == null
                     ? factory.getConfigurationProperties().get("value.serializer")
                     : factory.getValueSerializer())
-            .anyMatch(
-                serializer ->
-                    serializer != null && !serializer.toString().contains(".StringSerializer"));
+            .anyMatch(serializer ->
+                serializer != null && !serializer.toString().contains(".StringSerializer"));
   }
 
   private void excludeRetryTopics() {
@@ -96,9 +95,8 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
       throw new IllegalStateException(
           "Cannot send outbox.kafka.topics through the outbox. " + refusals.get(0));
     }
-    refusals.forEach(
-        refusal ->
-            LOG.warn("One producer factory will fail any send to outbox.kafka.topics. " + refusal));
+    refusals.forEach(refusal ->
+        LOG.warn("One producer factory will fail any send to outbox.kafka.topics. " + refusal));
   }
 
   /**

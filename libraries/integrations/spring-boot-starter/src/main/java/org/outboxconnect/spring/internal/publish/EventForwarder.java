@@ -45,12 +45,11 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
         published instanceof PayloadApplicationEvent<?> wrapper ? wrapper.getPayload() : published;
     if (EventClass.of(event.getClass()).filter(type -> !isBeingApplied(event, type)).isPresent()) {
       outbox
-          .getIfAvailable(
-              () -> {
-                throw new IllegalStateException(
-                    "Cannot publish %s: there is no Outbox bean. [Hint: define a primary DataSource; with R2DBC, call ReactiveOutbox]"
-                        .formatted(event.getClass().getName()));
-              })
+          .getIfAvailable(() -> {
+            throw new IllegalStateException(
+                "Cannot publish %s: there is no Outbox bean. [Hint: define a primary DataSource; with R2DBC, call ReactiveOutbox]"
+                    .formatted(event.getClass().getName()));
+          })
           .publish(event);
     }
   }

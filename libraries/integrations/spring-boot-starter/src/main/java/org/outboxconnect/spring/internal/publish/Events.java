@@ -59,11 +59,10 @@ public final class Events {
     }
     EventClass type =
         EventClass.of(event.getClass())
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "Cannot publish %s: it is not an event. [Hint: annotate the class with @AggregateEvent; for a collection, call publishAll]"
-                            .formatted(event.getClass().getName())));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "Cannot publish %s: it is not an event. [Hint: annotate the class with @AggregateEvent; for a collection, call publishAll]"
+                        .formatted(event.getClass().getName())));
     OutboxEvent built = type.toEvent(event, writer.event(), beans);
     // Refuse an empty JSON object, which usually means that the JSON mapper cannot see the class's
     // fields. A Java record is exempt. The mapper always sees a record's components, so an empty

@@ -100,11 +100,10 @@ final class GuardedConnection {
 
   /** Moves on to a phase, and runs a command after the statements that are already passing. */
   private Mono<Void> end(Phase phase, Supplier<Publisher<?>> command) {
-    return Mono.defer(
-        () -> {
-          gate.advance(phase);
-          return gate.whenIdle().thenMany(Flux.defer(() -> Flux.from(command.get()))).then();
-        });
+    return Mono.defer(() -> {
+      gate.advance(phase);
+      return gate.whenIdle().thenMany(Flux.defer(() -> Flux.from(command.get()))).then();
+    });
   }
 
   /**
@@ -112,14 +111,10 @@ final class GuardedConnection {
    * the driver would skip a ROLLBACK, and the pool would hand out an open transaction.
    */
   private Mono<Void> begin(Supplier<Publisher<?>> command) {
-    return Mono.defer(
-        () ->
-            gate.enter(Phase.OPEN)
-                ? Flux.defer(() -> Flux.from(command.get()))
-                    .then()
-                    .doOnTerminate(gate::leave)
-                    .cache()
-                : refusal().then());
+    return Mono.defer(() ->
+        gate.enter(Phase.OPEN)
+            ? Flux.defer(() -> Flux.from(command.get())).then().doOnTerminate(gate::leave).cache()
+            : refusal().then());
   }
 
   /** Returns a Flux that subscribes to the source inside the gate, or else refuses. */
@@ -143,10 +138,9 @@ final class GuardedConnection {
 
   private static Flux<Object> refusal() {
     return unlessCancelled(
-        Mono.error(
-            () ->
-                new IllegalTransactionStateException(
-                    "The statement was not sent, because its transaction has ended. [Hint: a cancellation may have rolled it back; return the statement as a part of the transaction's chain]")));
+        Mono.error(() ->
+            new IllegalTransactionStateException(
+                "The statement was not sent, because its transaction has ended. [Hint: a cancellation may have rolled it back; return the statement as a part of the transaction's chain]")));
   }
 
   /** Subscribes to the source only if the subscriber has not cancelled already. */

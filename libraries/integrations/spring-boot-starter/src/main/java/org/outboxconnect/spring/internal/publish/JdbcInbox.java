@@ -79,11 +79,10 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))
-        .ifPresent(
-            e -> {
-              throw new IllegalStateException(
-                  "An @Idempotent method cannot write its inbox. " + e.getMessage(), e);
-            });
+        .ifPresent(e -> {
+          throw new IllegalStateException(
+              "An @Idempotent method cannot write its inbox. " + e.getMessage(), e);
+        });
   }
 
   /**

@@ -45,11 +45,10 @@ final class R2dbcGuard implements BeanPostProcessor {
 
     @Override
     public Mono<Connection> create() {
-      return Mono.deferContextual(
-          context ->
-              context.hasKey(TransactionContext.class)
-                  ? guarded(Mono.<Connection>from(target.create()).contextWrite(context))
-                  : Mono.from(target.create()));
+      return Mono.deferContextual(context ->
+          context.hasKey(TransactionContext.class)
+              ? guarded(Mono.<Connection>from(target.create()).contextWrite(context))
+              : Mono.from(target.create()));
     }
 
     /**

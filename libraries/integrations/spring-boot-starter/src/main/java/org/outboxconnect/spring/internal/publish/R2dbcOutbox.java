@@ -84,17 +84,15 @@ final class R2dbcOutbox implements ReactiveOutbox {
     }
     return TransactionSynchronizationManager.forCurrentTransaction()
         .onErrorMap(NoTransactionException.class, none -> Events.noTransaction())
-        .filter(
-            transaction ->
-                transaction.isSynchronizationActive() && transaction.hasResource(connections))
-        .flatMap(
-            transaction ->
-                ConnectionFactoryUtils.getConnection(connections)
-                    // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit()
-                    // shows the server's state: it is false only while the server has a transaction
-                    // open.
-                    .filter(connection -> !connection.isAutoCommit())
-                    .flatMap(connection -> write(transaction, connection, converter.of(events))))
+        .filter(transaction ->
+            transaction.isSynchronizationActive() && transaction.hasResource(connections))
+        .flatMap(transaction ->
+            ConnectionFactoryUtils.getConnection(connections)
+                // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit()
+                // shows the server's state: it is false only while the server has a transaction
+                // open.
+                .filter(connection -> !connection.isAutoCommit())
+                .flatMap(connection -> write(transaction, connection, converter.of(events))))
         .switchIfEmpty(Mono.error(Events::noTransaction));
   }
 
@@ -154,11 +152,10 @@ final class R2dbcOutbox implements ReactiveOutbox {
     return Flux.from(connection.createStatement(TRANSACTION_ID).execute())
         .concatMap(result -> result.map(row -> requireNonNull(row.get(0, String.class))))
         .single()
-        .flatMapMany(
-            transaction ->
-                Flux.fromIterable(commands)
-                    .concatMap(command -> statement(connection, command, transaction).execute())
-                    .concatMap(Result::getRowsUpdated));
+        .flatMapMany(transaction ->
+            Flux.fromIterable(commands)
+                .concatMap(command -> statement(connection, command, transaction).execute())
+                .concatMap(Result::getRowsUpdated));
   }
 
   private static RuntimeException translate(R2dbcException failure) {
@@ -181,12 +178,11 @@ final class R2dbcOutbox implements ReactiveOutbox {
     String sql =
         PARAMETER
             .matcher(command.sql())
-            .replaceAll(
-                match ->
-                    Matcher.quoteReplacement(
-                        number.incrementAndGet() == 1
-                            ? FIRST_PARAMETER.formatted(last)
-                            : "$" + number.get()));
+            .replaceAll(match ->
+                Matcher.quoteReplacement(
+                    number.incrementAndGet() == 1
+                        ? FIRST_PARAMETER.formatted(last)
+                        : "$" + number.get()));
     Statement statement = connection.createStatement(sql).bind(last - 1, transaction);
     for (int i = 0; i < command.parameters().size(); i++) {
       statement.bind(i, command.parameters().get(i));

@@ -59,10 +59,9 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   public List<UUID> publishAll(Collection<?> events) {
     Tracked transaction =
         transaction()
-            .orElseThrow(
-                () ->
-                    new IllegalTransactionStateException(
-                        "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]"));
+            .orElseThrow(() ->
+                new IllegalTransactionStateException(
+                    "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]"));
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalTransactionStateException(
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");

@@ -108,9 +108,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
             : null;
     this.resources =
         TransactionSynchronizationManager.getResourceMap().values().stream()
-            .filter(
-                resource ->
-                    resource.equals(begun) || TransactionTracker.ownerOf(resource).isEmpty())
+            .filter(resource ->
+                resource.equals(begun) || TransactionTracker.ownerOf(resource).isEmpty())
             .toList();
     this.hibernate =
         TransactionTracker.HAS_HIBERNATE
@@ -392,12 +391,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     if (wakeUp != null && !afterCommit.isEmpty()) {
       wakeUp.run();
     }
-    afterCommit.forEach(
-        (action, times) -> {
-          for (int i = 0; i < times; i++) {
-            action.run();
-          }
-        });
+    afterCommit.forEach((action, times) -> {
+      for (int i = 0; i < times; i++) {
+        action.run();
+      }
+    });
   }
 
   @Override

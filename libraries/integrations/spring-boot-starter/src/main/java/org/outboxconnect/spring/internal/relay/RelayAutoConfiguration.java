@@ -55,10 +55,9 @@ public final class RelayAutoConfiguration {
         () ->
             Optional.ofNullable(context.getBeanProvider(DataSource.class).getIfUnique())
                 .filter(primary -> properties.tenants())
-                .map(
-                    primary ->
-                        new TenantRelays(
-                            primary, tenant -> builders.get().dataSource(tenant).start())));
+                .map(primary ->
+                    new TenantRelays(
+                        primary, tenant -> builders.get().dataSource(tenant).start())));
   }
 
   @Bean
@@ -96,15 +95,14 @@ public final class RelayAutoConfiguration {
     addKafka(builder, properties, context);
     properties
         .properties()
-        .forEach(
-            (key, value) -> {
-              if (DERIVED.containsKey(key)) {
-                throw new IllegalStateException(
-                    "outbox.relay.properties cannot set %s, because the writer must agree. [Hint: set %s]"
-                        .formatted(key, DERIVED.get(key)));
-              }
-              builder.setting(key, value);
-            });
+        .forEach((key, value) -> {
+          if (DERIVED.containsKey(key)) {
+            throw new IllegalStateException(
+                "outbox.relay.properties cannot set %s, because the writer must agree. [Hint: set %s]"
+                    .formatted(key, DERIVED.get(key)));
+          }
+          builder.setting(key, value);
+        });
 
     builder.setting(ExplicitTopics.KEY, context.getBean(RelayTopics.class).topics().toString());
     Optional.ofNullable(properties.instanceName()).ifPresent(builder::instanceName);
@@ -153,10 +151,9 @@ public final class RelayAutoConfiguration {
     } else {
       PrivateDatabase database =
           PrivateDatabase.of(context)
-              .orElseThrow(
-                  () ->
-                      new IllegalStateException(
-                          "outbox.relay.enabled is true, but the application has no primary DataSource, and no JDBC URL follows from its R2DBC settings. [Hint: set outbox.relay.url, username and password]"));
+              .orElseThrow(() ->
+                  new IllegalStateException(
+                      "outbox.relay.enabled is true, but the application has no primary DataSource, and no JDBC URL follows from its R2DBC settings. [Hint: set outbox.relay.url, username and password]"));
       builder.url(database.url(), database.user(), database.password());
     }
     return builder;

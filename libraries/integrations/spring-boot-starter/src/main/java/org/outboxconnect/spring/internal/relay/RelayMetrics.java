@@ -43,9 +43,8 @@ final class RelayMetrics implements RelayListener {
   static void addTo(OutboxRelay.Builder builder, BeanFactory beans) {
     beans
         .getBeanProvider(MeterRegistry.class)
-        .ifUnique(
-            registry ->
-                builder.listener(new RelayMetrics(registry, beans.getBean(ManagedRelay.class))));
+        .ifUnique(registry ->
+            builder.listener(new RelayMetrics(registry, beans.getBean(ManagedRelay.class))));
   }
 
   @Override

@@ -115,14 +115,13 @@ final class TenantRelays {
     try {
       Set<String> databases = new HashSet<>(written);
       Map<DataSource, String> targets = targets();
-      tenants.forEach(
-          (source, tenant) -> {
-            if (!targets.containsKey(source)) {
-              tenants.remove(source);
-              written.remove(tenant.database);
-              stop(tenant);
-            }
-          });
+      tenants.forEach((source, tenant) -> {
+        if (!targets.containsKey(source)) {
+          tenants.remove(source);
+          written.remove(tenant.database);
+          stop(tenant);
+        }
+      });
       targets.forEach(this::startIfDue);
       if (primaryDatabase == null && !written.isEmpty()) {
         try (Connection connection = primary.getConnection()) {
@@ -144,11 +143,10 @@ final class TenantRelays {
   private Map<DataSource, String> targets() {
     Map<DataSource, String> targets = new HashMap<>();
     DataSources.router(primary)
-        .ifPresent(
-            router -> {
-              router.getResolvedDataSources().forEach((key, each) -> targets.put(each, "" + key));
-              DataSources.currentTarget(router).ifPresent(targets.keySet()::remove);
-            });
+        .ifPresent(router -> {
+          router.getResolvedDataSources().forEach((key, each) -> targets.put(each, "" + key));
+          DataSources.currentTarget(router).ifPresent(targets.keySet()::remove);
+        });
     return targets;
   }
 
@@ -206,11 +204,10 @@ final class TenantRelays {
   Map<String, String> problems() {
     Map<String, String> problems = new TreeMap<>();
     if (primaryDatabase != null) {
-      reviewed.forEach(
-          database ->
-              problems.put(
-                  database,
-                  "This application has published events there, but does not relay them. [Hint: make it a target of the routing DataSource, or run a relay for it]"));
+      reviewed.forEach(database ->
+          problems.put(
+              database,
+              "This application has published events there, but does not relay them. [Hint: make it a target of the routing DataSource, or run a relay for it]"));
       problems.remove(primaryDatabase);
     }
     for (Tenant tenant : tenants.values()) {
@@ -230,12 +227,11 @@ final class TenantRelays {
     tenants.values().stream()
         .filter(each -> each.relay != null)
         .forEach(each -> problems.remove(each.key));
-    problems.forEach(
-        (tenant, problem) -> {
-          if (!problem.equals(logged.get(tenant))) {
-            LOG.warn("The outbox of [%s] is not relayed: %s".formatted(tenant, problem));
-          }
-        });
+    problems.forEach((tenant, problem) -> {
+      if (!problem.equals(logged.get(tenant))) {
+        LOG.warn("The outbox of [%s] is not relayed: %s".formatted(tenant, problem));
+      }
+    });
     logged = problems;
   }
 

@@ -114,12 +114,11 @@ class IdempotentFaultsIT {
       MongoInbox inbox = MongoInbox.of(client, "shop", "unacknowledged", Duration.ofDays(30));
       List<UUID> ids = List.of(UUID.randomUUID(), UUID.randomUUID());
       try (ClientSession session = client.startSession()) {
-        session.withTransaction(
-            () -> {
-              inbox.recordAll(session, ids);
-              inbox.remove(session, ids.subList(1, 2));
-              return null;
-            });
+        session.withTransaction(() -> {
+          inbox.recordAll(session, ids);
+          inbox.remove(session, ids.subList(1, 2));
+          return null;
+        });
         assertThat(session.withTransaction(() -> inbox.recordAll(session, ids)))
             .containsExactly(InboxOutcome.DUPLICATE, InboxOutcome.FIRST_TIME);
       }
@@ -224,11 +223,10 @@ class IdempotentFaultsIT {
           () -> {
             reader
                 .poll(Duration.ofMillis(100))
-                .forEach(
-                    record ->
-                        events.put(
-                            new String(record.headers().lastHeader("eventId").value(), UTF_8),
-                            record.value()));
+                .forEach(record ->
+                    events.put(
+                        new String(record.headers().lastHeader("eventId").value(), UTF_8),
+                        record.value()));
             return events.values().containsAll(INPUTS);
           });
     }

@@ -81,11 +81,10 @@ class IdempotentRefusalsTest {
   @ParameterizedTest
   @MethodSource("unsafeListeners")
   void should_refuse_at_start_and_name_the_alternative(Class<?> listener, String hint) {
-    assertThatThrownBy(
-            () ->
-                new AnnotationConfigApplicationContext(
-                        Infrastructure.class, IdempotentAutoConfiguration.class, listener)
-                    .close())
+    assertThatThrownBy(() ->
+            new AnnotationConfigApplicationContext(
+                    Infrastructure.class, IdempotentAutoConfiguration.class, listener)
+                .close())
         .rootCause()
         .hasMessageContaining(hint);
   }
@@ -110,11 +109,10 @@ class IdempotentRefusalsTest {
 
   @Test
   void should_name_the_enhancer_if_spring_kafka_does_not_call_it() {
-    assertThatThrownBy(
-            () ->
-                new AnnotationConfigApplicationContext(
-                        IgnoringEnhancers.class, IdempotentAutoConfiguration.class, Valid.class)
-                    .close())
+    assertThatThrownBy(() ->
+            new AnnotationConfigApplicationContext(
+                    IgnoringEnhancers.class, IdempotentAutoConfiguration.class, Valid.class)
+                .close())
         .rootCause()
         .hasMessageContaining("AnnotationEnhancer");
   }

@@ -95,9 +95,8 @@ class ReplacedProducerTest {
 
   @Test
   void should_refuse_another_cluster_than_the_configured_one_without_an_embedded_relay() {
-    assertThatThrownBy(
-            () ->
-                configuredWith("a.invalid:1", false).choose(List.of(producer("own", "b", "shop"))))
+    assertThatThrownBy(() ->
+            configuredWith("a.invalid:1", false).choose(List.of(producer("own", "b", "shop"))))
         .hasMessageContainingAll("a.invalid:1", "b.invalid:1");
   }
 }

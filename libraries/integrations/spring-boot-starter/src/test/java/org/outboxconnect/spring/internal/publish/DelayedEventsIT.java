@@ -41,17 +41,17 @@ class DelayedEventsIT {
 
   private static final String TABLES =
       """
-    CREATE TABLE orders (id text PRIMARY KEY);
-    CREATE TABLE scheduled_tasks (
-      task_name text, task_instance text, task_data bytea, execution_time timestamptz NOT NULL,
-      picked boolean NOT NULL, picked_by text, last_success timestamptz, last_failure timestamptz,
-      consecutive_failures int, last_heartbeat timestamptz, version bigint NOT NULL, priority smallint,
-      PRIMARY KEY (task_name, task_instance));
-    CREATE SEQUENCE removals;
-    CREATE FUNCTION fail_once() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-      IF nextval('removals') = 1 THEN RAISE 'between the event and the commit'; END IF; RETURN OLD; END $$;
-    CREATE TRIGGER fail_once BEFORE DELETE ON scheduled_tasks FOR EACH ROW EXECUTE FUNCTION fail_once();
-    """;
+      CREATE TABLE orders (id text PRIMARY KEY);
+      CREATE TABLE scheduled_tasks (
+        task_name text, task_instance text, task_data bytea, execution_time timestamptz NOT NULL,
+        picked boolean NOT NULL, picked_by text, last_success timestamptz, last_failure timestamptz,
+        consecutive_failures int, last_heartbeat timestamptz, version bigint NOT NULL, priority smallint,
+        PRIMARY KEY (task_name, task_instance));
+      CREATE SEQUENCE removals;
+      CREATE FUNCTION fail_once() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        IF nextval('removals') = 1 THEN RAISE 'between the event and the commit'; END IF; RETURN OLD; END $$;
+      CREATE TRIGGER fail_once BEFORE DELETE ON scheduled_tasks FOR EACH ROW EXECUTE FUNCTION fail_once();
+      """;
 
   @ImportAutoConfiguration({
     DataSourceAutoConfiguration.class,
@@ -73,11 +73,10 @@ class DelayedEventsIT {
     Task<Void> paymentDue(Outbox outbox, TransactionTemplate transactions) {
       CompletionHandler<Void> publish =
           (completed, execution) ->
-              transactions.executeWithoutResult(
-                  status -> {
-                    outbox.publish(new PaymentDue(completed.getExecution().getId()));
-                    execution.remove(); // commits with the event
-                  });
+              transactions.executeWithoutResult(status -> {
+                outbox.publish(new PaymentDue(completed.getExecution().getId()));
+                execution.remove(); // commits with the event
+              });
       return Tasks.custom(PAYMENT_DUE).execute((instance, context) -> publish);
     }
 
@@ -128,11 +127,10 @@ class DelayedEventsIT {
       orders.place("due", Instant.now());
       orders.place("later", Instant.now().plus(Duration.ofDays(1)));
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status -> {
-                orders.place("rolled-back", Instant.now());
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            orders.place("rolled-back", Instant.now());
+            status.setRollbackOnly();
+          });
 
       app.getBean(Scheduler.class).start();
 

@@ -54,25 +54,22 @@ class MongoPublishIT {
           new TransactionTemplate(app.getBean(MongoTransactionManager.class));
 
       for (String order : List.of("committed", "rolled-back")) {
-        transactions.executeWithoutResult(
-            transaction -> {
-              mongo.insert(new Document("_id", order), "orders");
-              outbox.publish(OutboxEvent.of("order", order, "OrderPlaced", "{}"));
-              if (order.equals("rolled-back")) {
-                transaction.setRollbackOnly();
-              }
-            });
+        transactions.executeWithoutResult(transaction -> {
+          mongo.insert(new Document("_id", order), "orders");
+          outbox.publish(OutboxEvent.of("order", order, "OrderPlaced", "{}"));
+          if (order.equals("rolled-back")) {
+            transaction.setRollbackOnly();
+          }
+        });
       }
 
       assertThatThrownBy(
               () -> outbox.publish(OutboxEvent.of("order", "outside", "OrderPlaced", "{}")))
           .isInstanceOf(IllegalTransactionStateException.class);
       transactions.setReadOnly(true);
-      assertThatThrownBy(
-              () ->
-                  transactions.execute(
-                      readOnly ->
-                          outbox.publish(OutboxEvent.of("order", "read", "OrderRead", "{}"))))
+      assertThatThrownBy(() ->
+              transactions.execute(
+                  readOnly -> outbox.publish(OutboxEvent.of("order", "read", "OrderRead", "{}"))))
           .hasMessageContaining("read-only");
       assertThat(mongo.getCollection("outbox").distinct("aggregate_id", String.class))
           .containsExactly("committed");

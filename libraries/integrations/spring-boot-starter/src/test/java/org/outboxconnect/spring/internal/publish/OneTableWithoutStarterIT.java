@@ -41,11 +41,10 @@ class OneTableWithoutStarterIT {
     public void place(String orderId) {
       jdbc.update("INSERT INTO orders (id) VALUES (?)", orderId);
       OutboxEvent event = OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": 12.5}");
-      jdbc.execute(
-          (Connection connection) -> {
-            writer.append(connection, event);
-            return null;
-          });
+      jdbc.execute((Connection connection) -> {
+        writer.append(connection, event);
+        return null;
+      });
     }
     // sample: end
   }
@@ -69,11 +68,10 @@ class OneTableWithoutStarterIT {
 
       orders.place("committed");
       new TransactionTemplate(manager)
-          .executeWithoutResult(
-              status -> {
-                orders.place("rolled back");
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            orders.place("rolled back");
+            status.setRollbackOnly();
+          });
       // The division by zero reaches the sample as a checked SQLException.
       jdbc.execute("ALTER TABLE outbox ADD CHECK (1 / (length(aggregate_id) - 7) > 0)");
       assertThatThrownBy(() -> orders.place("refused")).isInstanceOf(DataAccessException.class);
@@ -85,7 +83,8 @@ class OneTableWithoutStarterIT {
                   """
                   SELECT encode(data, 'escape') FROM pg_logical_slot_get_binary_changes(
                     'outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')
-                  WHERE get_byte(data, 0) = ascii('I')""",
+                  WHERE get_byte(data, 0) = ascii('I')\
+                  """,
                   String.class))
           .singleElement()
           .asString()

@@ -170,12 +170,11 @@ class RelayConnectionIT {
           await()
               .atMost(DEADLINE)
               .ignoreExceptions() // a session can end before it is killed
-              .until(
-                  () -> {
-                    List<Long> ids = owner.queryForList(sessions, Long.class, user);
-                    ids.forEach(id -> owner.execute("KILL " + id));
-                    return ids.isEmpty();
-                  });
+              .until(() -> {
+                List<Long> ids = owner.queryForList(sessions, Long.class, user);
+                ids.forEach(id -> owner.execute("KILL " + id));
+                return ids.isEmpty();
+              });
         });
   }
 
@@ -219,12 +218,11 @@ class RelayConnectionIT {
     await()
         .atMost(DEADLINE)
         .ignoreExceptions()
-        .until(
-            () -> {
-              try (Admin client = Admin.create(settings)) {
-                return client.describeCluster().clusterId().get() != null;
-              }
-            });
+        .until(() -> {
+          try (Admin client = Admin.create(settings)) {
+            return client.describeCluster().clusterId().get() != null;
+          }
+        });
     return settings;
   }
 
@@ -339,11 +337,10 @@ class RelayConnectionIT {
       app.getBean(Applications.LateFarewell.class).given().add(farewell);
       send(app, count, "value");
       ThreadPoolTaskExecutor tasks = app.getBean("tasks", ThreadPoolTaskExecutor.class);
-      tasks.execute(
-          () -> {
-            await().atMost(Duration.ofMinutes(3)).until(tasks.getThreadPoolExecutor()::isShutdown);
-            farewell.send();
-          });
+      tasks.execute(() -> {
+        await().atMost(Duration.ofMinutes(3)).until(tasks.getThreadPoolExecutor()::isShutdown);
+        farewell.send();
+      });
     }
     assertThat(records()).isEqualTo(count + 3);
     assertThat(log.getAll()).doesNotContain(LEFT);
@@ -356,11 +353,10 @@ class RelayConnectionIT {
     try (var app = Servers.start(Applications.Buffering.class, with(h2(), hasStarter))) {
       List<String> buffer = app.getBean(Applications.Buffer.class).values();
       ThreadPoolTaskExecutor tasks = app.getBean("tasks", ThreadPoolTaskExecutor.class);
-      tasks.execute(
-          () -> {
-            await().atMost(DEADLINE).until(tasks.getThreadPoolExecutor()::isShutdown);
-            buffer.add("last");
-          });
+      tasks.execute(() -> {
+        await().atMost(DEADLINE).until(tasks.getThreadPoolExecutor()::isShutdown);
+        buffer.add("last");
+      });
     }
     assertThat(records()).isEqualTo(1);
   }
@@ -478,10 +474,9 @@ class RelayConnectionIT {
       await()
           .atMost(DEADLINE.multipliedBy(2))
           .pollInSameThread()
-          .until(
-              () ->
-                  consumer.poll(Duration.ofMillis(100)).records(partition).stream()
-                      .anyMatch(record -> record.value().equals(value)));
+          .until(() ->
+              consumer.poll(Duration.ofMillis(100)).records(partition).stream()
+                  .anyMatch(record -> record.value().equals(value)));
     }
   }
 

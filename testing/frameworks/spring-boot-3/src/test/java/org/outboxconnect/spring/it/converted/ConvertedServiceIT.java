@@ -96,17 +96,15 @@ class ConvertedServiceIT {
 
       CompletableFuture<?> marked =
           app.getBean(TransactionTemplate.class)
-              .execute(
-                  status -> {
-                    jdbc.execute("UPDATE orders SET state = 'placed'");
-                    send(app, null);
-                    separate.executeWithoutResult(own -> {});
-                    assertThat(log).doesNotContain("suspends");
-                    return send(app, null)
-                        .whenComplete(
-                            (sent, error) ->
-                                separate.executeWithoutResult(own -> jdbc.execute(mark)));
-                  });
+              .execute(status -> {
+                jdbc.execute("UPDATE orders SET state = 'placed'");
+                send(app, null);
+                separate.executeWithoutResult(own -> {});
+                assertThat(log).doesNotContain("suspends");
+                return send(app, null)
+                    .whenComplete(
+                        (sent, error) -> separate.executeWithoutResult(own -> jdbc.execute(mark)));
+              });
 
       if (hasStarter) {
         assertThatThrownBy(marked::join).hasStackTraceContaining("lock timeout");
@@ -312,11 +310,10 @@ class ConvertedServiceIT {
   void should_not_advise_sending_a_failure_notice_before_the_commit(CapturedOutput log) {
     try (var app = Servers.start(Plain.class, properties)) {
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status -> {
-                app.publishEvent((Runnable) () -> send(app, null));
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            app.publishEvent((Runnable) () -> send(app, null));
+            status.setRollbackOnly();
+          });
 
       assertThat(eventIds(1)).hasSize(1);
       assertThat(log).contains("has rolled back", "REQUIRES_NEW").doesNotContain("BEFORE_COMMIT");
@@ -348,16 +345,15 @@ class ConvertedServiceIT {
       consumer.assign(List.of(new TopicPartition(topic, 0)));
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> {
-                for (var record : consumer.poll(Duration.ofMillis(200))) {
-                  record
-                      .headers()
-                      .headers("eventId")
-                      .forEach(id -> ids.add(new String(id.value(), UTF_8)));
-                }
-                return ids.size() >= count;
-              });
+          .until(() -> {
+            for (var record : consumer.poll(Duration.ofMillis(200))) {
+              record
+                  .headers()
+                  .headers("eventId")
+                  .forEach(id -> ids.add(new String(id.value(), UTF_8)));
+            }
+            return ids.size() >= count;
+          });
     }
     return ids;
   }

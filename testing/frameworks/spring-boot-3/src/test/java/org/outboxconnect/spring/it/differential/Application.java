@@ -136,9 +136,8 @@ final class Application implements AutoCloseable {
     this.setup = setup;
     this.direct =
         setup.shards.stream()
-            .map(
-                shard ->
-                    new SingleConnectionDataSource(shard.url, shard.user, shard.password, true))
+            .map(shard ->
+                new SingleConnectionDataSource(shard.url, shard.user, shard.password, true))
             .toList();
     List<String> excluded = new ArrayList<>();
     for (String name : ImportCandidates.load(AutoConfiguration.class, null)) {
@@ -267,13 +266,12 @@ final class Application implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () ->
-                jdbc.queryForList(
-                        "SELECT finished_to FROM inbox_progress WHERE consumer = ?",
-                        Long.class,
-                        consumer)
-                    .equals(List.of(offset + 2)));
+        .until(() ->
+            jdbc.queryForList(
+                    "SELECT finished_to FROM inbox_progress WHERE consumer = ?",
+                    Long.class,
+                    consumer)
+                .equals(List.of(offset + 2)));
     return deadLetters.get(id);
   }
 

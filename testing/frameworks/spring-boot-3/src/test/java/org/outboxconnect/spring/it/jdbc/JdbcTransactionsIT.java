@@ -54,25 +54,21 @@ class JdbcTransactionsIT {
           new TransactionTemplate(app.getBean(PlatformTransactionManager.class));
       nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
 
-      nested.executeWithoutResult(
-          outer -> {
-            outbox.publish(event("Before"));
-            nested.executeWithoutResult(
-                inner -> {
-                  nested.executeWithoutResult(innermost -> outbox.publish(event("RolledBack")));
-                  inner.setRollbackOnly();
-                });
-            nested.executeWithoutResult(inner -> outbox.publish(event("Released")));
-          });
+      nested.executeWithoutResult(outer -> {
+        outbox.publish(event("Before"));
+        nested.executeWithoutResult(inner -> {
+          nested.executeWithoutResult(innermost -> outbox.publish(event("RolledBack")));
+          inner.setRollbackOnly();
+        });
+        nested.executeWithoutResult(inner -> outbox.publish(event("Released")));
+      });
       nested.setReadOnly(true);
-      assertThatThrownBy(
-              () ->
-                  nested.executeWithoutResult(
-                      status -> {
-                        app.getBean(JdbcTemplate.class)
-                            .execute("SELECT 1"); // from now on the proxy asks its target
-                        outbox.publish(event("ReadOnly"));
-                      }))
+      assertThatThrownBy(() ->
+              nested.executeWithoutResult(status -> {
+                app.getBean(JdbcTemplate.class)
+                    .execute("SELECT 1"); // from now on the proxy asks its target
+                outbox.publish(event("ReadOnly"));
+              }))
           .hasMessageContaining("transaction is read-only");
 
       assertThat(app.getBean(MeterRegistry.class).get("outbox.events.committed").counters())

@@ -177,13 +177,12 @@ class InboxSafetyIT {
                   "ConvertingMessageListener",
                   Listener.Single::new,
                   factory ->
-                      factory.setContainerCustomizer(
-                          container ->
-                              container.setupMessageListener(
-                                  new ConvertingMessageListener<>(
-                                      (MessageListener<String, String>)
-                                          container.getContainerProperties().getMessageListener(),
-                                      String.class)))))) {
+                      factory.setContainerCustomizer(container ->
+                          container.setupMessageListener(
+                              new ConvertingMessageListener<>(
+                                  (MessageListener<String, String>)
+                                      container.getContainerProperties().getMessageListener(),
+                                  String.class)))))) {
         assertThatThrownBy(() -> service.add(mode.listener().get().reading(topic), mode.settings()))
             .hasStackTraceContaining(mode.name());
       }
@@ -199,10 +198,8 @@ class InboxSafetyIT {
 
       service.add(new Listener.ByPattern().reading("app.orders.*").inGroup("app"), factory -> {});
       service.add(new OtherPattern().reading("app.payments.*").inGroup("app"), factory -> {});
-      assertThatThrownBy(
-              () ->
-                  service.add(
-                      new OtherPattern().reading("app.x?o.*").inGroup("app"), factory -> {}))
+      assertThatThrownBy(() ->
+              service.add(new OtherPattern().reading("app.x?o.*").inGroup("app"), factory -> {}))
           .hasStackTraceContaining("shares its group");
     }
   }
@@ -270,24 +267,21 @@ class InboxSafetyIT {
               service.add(listener, factory -> {}),
               "projection",
               service.context.getBean("inboxEventListeners", Lifecycle.class));
-      consumers.forEach(
-          (name, consumer) -> {
-            service.awaitOffset(name, "projected", values.size());
-            for (String delete :
-                List.of(
-                    "DELETE FROM effect WHERE listener = ?",
-                    "DELETE FROM inbox WHERE consumer = ?")) {
-              consumer.stop();
-              service.jdbc.update(delete, name);
-              service.resetOffset(name, "projected");
-              consumer.start();
-              service.awaitOffset(name, "projected", values.size());
-              assertThat(service.effects(name))
-                  .isEqualTo(delete.contains("inbox") ? values : List.of());
-            }
-            assertThat(log.getAll())
-                .containsOnlyOnce("Consumer [%s] has skipped 1000".formatted(name));
-          });
+      consumers.forEach((name, consumer) -> {
+        service.awaitOffset(name, "projected", values.size());
+        for (String delete :
+            List.of(
+                "DELETE FROM effect WHERE listener = ?", "DELETE FROM inbox WHERE consumer = ?")) {
+          consumer.stop();
+          service.jdbc.update(delete, name);
+          service.resetOffset(name, "projected");
+          consumer.start();
+          service.awaitOffset(name, "projected", values.size());
+          assertThat(service.effects(name))
+              .isEqualTo(delete.contains("inbox") ? values : List.of());
+        }
+        assertThat(log.getAll()).containsOnlyOnce("Consumer [%s] has skipped 1000".formatted(name));
+      });
     }
   }
 

@@ -166,15 +166,14 @@ class ListenerModesIT {
     Function<Consumer<Listener>, Supplier<Listener>> catching =
         failure ->
             () ->
-                new Listener.Manual(
-                    (self, value, acknowledgment) -> {
-                      if (self.fails(value)) {
-                        failure.accept(self);
-                      } else {
-                        self.store(value);
-                        acknowledgment.acknowledge();
-                      }
-                    });
+                new Listener.Manual((self, value, acknowledgment) -> {
+                  if (self.fails(value)) {
+                    failure.accept(self);
+                  } else {
+                    self.store(value);
+                    acknowledgment.acknowledge();
+                  }
+                });
     Listener.Body<List<String>> partly =
         (self, values, acknowledgment) -> {
           for (int i = 0; i < values.size() && !self.fails(values.get(i)); i++) {
@@ -190,11 +189,10 @@ class ListenerModesIT {
             set("ackMode=MANUAL")),
         new Mode(
             "a caught SQL error beside a callback",
-            catching.apply(
-                self -> {
-                  afterCommit(() -> {});
-                  catchSqlError(self);
-                }),
+            catching.apply(self -> {
+              afterCommit(() -> {});
+              catchSqlError(self);
+            }),
             set("ackMode=MANUAL_IMMEDIATE")),
         new Mode(
             "a caught SQL error",
@@ -228,16 +226,14 @@ class ListenerModesIT {
   void should_retry_a_record_whose_callback_throws_before_it_acknowledges() {
     for (Service service : List.of(plain, strict)) {
       Listener listener =
-          new Listener.Manual(
-                  (self, value, acknowledgment) ->
-                      afterCommit(
-                          () -> {
-                            if (self.fails(value)) {
-                              throw new IllegalStateException("once");
-                            }
-                            self.store(value);
-                            acknowledgment.acknowledge();
-                          }))
+          new Listener.Manual((self, value, acknowledgment) ->
+              afterCommit(() -> {
+                if (self.fails(value)) {
+                  throw new IllegalStateException("once");
+                }
+                self.store(value);
+                acknowledgment.acknowledge();
+              }))
               .reading(topic);
 
       finish(listener, service.add(listener, set("ackMode=MANUAL")));
@@ -320,13 +316,12 @@ class ListenerModesIT {
     for (boolean isInPlace : List.of(false, true)) {
       Listener listener = new Listener.NamingItsFailure().reading(topic);
       Settings reversing =
-          filter(
-              records -> {
-                var kept = isInPlace ? records : newList(records);
-                kept.removeIf(ListenerModesIT::isDropped);
-                Collections.reverse(kept);
-                return kept;
-              });
+          filter(records -> {
+            var kept = isInPlace ? records : newList(records);
+            kept.removeIf(ListenerModesIT::isDropped);
+            Collections.reverse(kept);
+            return kept;
+          });
 
       finish(listener, strict.add(listener, reversing));
 
@@ -438,19 +433,17 @@ class ListenerModesIT {
 
   private static Supplier<Listener> acknowledging(Consumer<Runnable> when) {
     return () ->
-        new Listener.Manual(
-            (self, value, acknowledgment) -> {
-              self.apply(value);
-              when.accept(acknowledgment::acknowledge);
-            });
+        new Listener.Manual((self, value, acknowledgment) -> {
+          self.apply(value);
+          when.accept(acknowledgment::acknowledge);
+        });
   }
 
   private static Listener acknowledgingBatches() {
-    return new Listener.ManualBatch(
-        (self, values, acknowledgment) -> {
-          values.forEach(self::apply);
-          acknowledgment.acknowledge();
-        });
+    return new Listener.ManualBatch((self, values, acknowledgment) -> {
+      values.forEach(self::apply);
+      acknowledgment.acknowledge();
+    });
   }
 
   private static void afterCommit(Runnable action) {
@@ -505,12 +498,13 @@ class ListenerModesIT {
   private static void setAllOthers(
       ConcurrentKafkaListenerContainerFactory<String, String> factory) {
     set("""
-        assignmentCommitOption=ALWAYS checkDeserExWhenKeyNull=true checkDeserExWhenValueNull=true
-        commitLogLevel=TRACE commitRetries=1 deliveryAttemptHeader=true fixTxOffsets=true
-        idleBeforeDataMultiplier=2 idleBetweenPolls=1 idleEventInterval=50 idlePartitionEventInterval=50
-        logContainerConfig=true micrometerEnabled=false missingTopicsFatal=true monitorInterval=9
-        noPollThreshold=99 observationEnabled=true pauseImmediate=true restartAfterAuthExceptions=true
-        shutdownTimeout=30000 stopContainerWhenFenced=true stopImmediate=true syncCommits=false""")
+    assignmentCommitOption=ALWAYS checkDeserExWhenKeyNull=true checkDeserExWhenValueNull=true
+    commitLogLevel=TRACE commitRetries=1 deliveryAttemptHeader=true fixTxOffsets=true
+    idleBeforeDataMultiplier=2 idleBetweenPolls=1 idleEventInterval=50 idlePartitionEventInterval=50
+    logContainerConfig=true micrometerEnabled=false missingTopicsFatal=true monitorInterval=9
+    noPollThreshold=99 observationEnabled=true pauseImmediate=true restartAfterAuthExceptions=true
+    shutdownTimeout=30000 stopContainerWhenFenced=true stopImmediate=true syncCommits=false\
+    """)
         .accept(factory);
     ContainerProperties properties = factory.getContainerProperties();
     Stream.of("awaitAsyncResultsOnStop", "recordObservationsInBatch") // since Spring Kafka 4

@@ -113,13 +113,12 @@ final class Service implements AutoCloseable {
         .atMost(Duration.ofSeconds(60))
         .pollDelay(Duration.ZERO)
         .ignoreExceptions()
-        .untilAsserted(
-            () ->
-                admin
-                    .alterConsumerGroupOffsets(
-                        group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)))
-                    .all()
-                    .get());
+        .untilAsserted(() ->
+            admin
+                .alterConsumerGroupOffsets(
+                    group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)))
+                .all()
+                .get());
   }
 
   List<String> effects(String listener) {

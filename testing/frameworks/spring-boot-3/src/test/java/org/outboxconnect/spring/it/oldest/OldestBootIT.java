@@ -84,15 +84,14 @@ class OldestBootIT {
 
   private static void sell(ConfigurableApplicationContext app, String id) {
     app.getBean(TransactionTemplate.class)
-        .executeWithoutResult(
-            status -> {
-              Ticket ticket = new Ticket();
-              ticket.id = id;
-              app.getBean(EntityManager.class).persist(ticket);
-              app.getBean(KafkaTemplate.class).send("tickets", "key", id);
-              if (id.equals("rolledBack")) {
-                status.setRollbackOnly();
-              }
-            });
+        .executeWithoutResult(status -> {
+          Ticket ticket = new Ticket();
+          ticket.id = id;
+          app.getBean(EntityManager.class).persist(ticket);
+          app.getBean(KafkaTemplate.class).send("tickets", "key", id);
+          if (id.equals("rolledBack")) {
+            status.setRollbackOnly();
+          }
+        });
   }
 }

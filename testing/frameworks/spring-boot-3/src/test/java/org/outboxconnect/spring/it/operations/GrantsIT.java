@@ -50,7 +50,8 @@ class GrantsIT {
       SELECT name FROM (
         SELECT relname, relacl, relnamespace FROM pg_class UNION ALL SELECT proname, proacl, pronamespace FROM pg_proc
       ) AS object (name, acl, home), aclexplode(acl)
-      WHERE home = 'public'::regnamespace AND grantee = ?::regrole GROUP BY name""";
+      WHERE home = 'public'::regnamespace AND grantee = ?::regrole GROUP BY name\
+      """;
 
   private static final String UNREADABLE =
       "SELECT relname FROM pg_class WHERE relnamespace = 'public'::regnamespace AND CASE WHEN relkind IN ('r', 'p', 'S') THEN NOT has_table_privilege(?, oid, 'SELECT') END";
@@ -105,9 +106,8 @@ class GrantsIT {
 
     try (ConfigurableApplicationContext app = Servers.start(Plain.class, properties)) {
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
     }
 
     assertThat(admin.queryForList("SELECT FROM outbox_connect.outbox")).hasSize(1);

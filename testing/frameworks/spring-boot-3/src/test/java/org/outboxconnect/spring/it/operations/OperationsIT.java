@@ -104,9 +104,8 @@ class OperationsIT {
 
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
     }
 
     assertThat(jdbc.queryForList("SELECT event_type FROM outbox", String.class))
@@ -148,9 +147,8 @@ class OperationsIT {
 
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
 
       assertThat(jdbc.queryForList("SELECT FROM outbox_connect.outbox")).hasSize(1);
       assertThat(
@@ -220,12 +218,11 @@ class OperationsIT {
 
       await()
           .atMost(GENEROUS)
-          .until(
-              () ->
-                  RUNS.size() >= 3
-                      && jdbc.queryForList(
-                              "SELECT aggregate_id FROM shop.outbox ORDER BY 1", String.class)
-                          .equals(List.of("1", "3")));
+          .until(() ->
+              RUNS.size() >= 3
+                  && jdbc.queryForList(
+                          "SELECT aggregate_id FROM shop.outbox ORDER BY 1", String.class)
+                      .equals(List.of("1", "3")));
       assertThat(first.isRunning() && second.isRunning()).isTrue();
       assertThat(RUNS).doesNotHaveDuplicates();
     }

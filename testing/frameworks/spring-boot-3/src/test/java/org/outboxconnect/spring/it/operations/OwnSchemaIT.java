@@ -243,10 +243,8 @@ class OwnSchemaIT {
 
   private void publish(ConfigurableApplicationContext app, String type) {
     app.getBean(TransactionTemplate.class)
-        .executeWithoutResult(
-            status ->
-                app.getBean(Outbox.class)
-                    .publish(OutboxEvent.of(database.name(), "1", type, "{}")));
+        .executeWithoutResult(status ->
+            app.getBean(Outbox.class).publish(OutboxEvent.of(database.name(), "1", type, "{}")));
   }
 
   private List<String> shipments() {

@@ -31,14 +31,16 @@ class RefusedMigrationIT {
       """
       SELECT count(*) FROM pg_logical_slot_peek_binary_changes(
         'refused', NULL, NULL, 'proto_version', '1', 'publication_names', 'refused')
-      WHERE get_byte(data, 0) = ascii('I')""";
+      WHERE get_byte(data, 0) = ascii('I')\
+      """;
 
   private static final String ARCHIVE =
       """
       CREATE TABLE archive (LIKE outbox);
       CREATE FUNCTION archive() RETURNS trigger LANGUAGE plpgsql
         AS $$ BEGIN INSERT INTO public.archive SELECT NEW.*; RETURN NULL; END $$;
-      CREATE TRIGGER archive AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION archive()""";
+      CREATE TRIGGER archive AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION archive()\
+      """;
 
   private final Servers.Database database = Servers.newDatabase();
   private final JdbcTemplate jdbc = new JdbcTemplate(database.dataSource());
@@ -108,9 +110,8 @@ class RefusedMigrationIT {
     properties.put("spring.data.jpa.repositories.enabled", false);
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")));
 
       assertThat(Servers.health(app)).startsWith("UP").doesNotContain("unreadable");
     }

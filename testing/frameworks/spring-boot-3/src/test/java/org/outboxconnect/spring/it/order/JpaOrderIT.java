@@ -59,13 +59,11 @@ class JpaOrderIT {
     service.tickets.saveAll(ids.stream().map(id -> new Ticket(id, "new")).toList());
 
     for (String id : ids) {
-      service.inTransaction(
-          () -> {
-            change(service, id, "last");
-            CompletableFuture.runAsync(
-                    () -> service.inTransaction(() -> change(service, id, "first")))
-                .join();
-          });
+      service.inTransaction(() -> {
+        change(service, id, "last");
+        CompletableFuture.runAsync(() -> service.inTransaction(() -> change(service, id, "first")))
+            .join();
+      });
     }
 
     assertThat(service.tickets.findAllById(ids)).allMatch(ticket -> ticket.state.equals("last"));
@@ -84,28 +82,26 @@ class JpaOrderIT {
   void should_keep_the_order_of_sends_and_publishes() {
     Outbox outbox = app.context.getBean(Outbox.class);
 
-    app.inTransaction(
-        () -> {
-          outbox.publish(OutboxEvent.of(app.aggregate, "key", "Changed", "1"));
-          app.send("key", "2");
-          outbox.publish(OutboxEvent.of(app.aggregate, "key", "Changed", "3"));
-          app.send("key", "4");
-        });
+    app.inTransaction(() -> {
+      outbox.publish(OutboxEvent.of(app.aggregate, "key", "Changed", "1"));
+      app.send("key", "2");
+      outbox.publish(OutboxEvent.of(app.aggregate, "key", "Changed", "3"));
+      app.send("key", "4");
+    });
 
     assertThat(app.arrivedValues()).containsExactly("1", "2", "3", "4");
   }
 
   @Test
   void should_send_from_entity_callbacks_during_each_flush() {
-    app.inTransaction(
-        () -> {
-          Ticket ticket = app.tickets.saveAndFlush(new Ticket("callbacks", "new"));
-          ticket.afterWrite = () -> app.send(ticket.id, ticket.state);
-          ticket.state = "explicit flush";
-          app.tickets.saveAndFlush(ticket);
-          app.send(ticket.id, "between");
-          ticket.state = "flush at the commit";
-        });
+    app.inTransaction(() -> {
+      Ticket ticket = app.tickets.saveAndFlush(new Ticket("callbacks", "new"));
+      ticket.afterWrite = () -> app.send(ticket.id, ticket.state);
+      ticket.state = "explicit flush";
+      app.tickets.saveAndFlush(ticket);
+      app.send(ticket.id, "between");
+      ticket.state = "flush at the commit";
+    });
 
     assertThat(app.arrivedValues())
         .containsExactly("explicit flush", "between", "flush at the commit");
@@ -115,13 +111,12 @@ class JpaOrderIT {
   void should_send_while_an_entity_is_incomplete() {
     app.tickets.save(new Ticket("incomplete", "new"));
 
-    app.inTransaction(
-        () -> {
-          Ticket ticket = app.tickets.findById("incomplete").orElseThrow();
-          ticket.state = null;
-          app.send(ticket.id, "sent");
-          ticket.state = "complete";
-        });
+    app.inTransaction(() -> {
+      Ticket ticket = app.tickets.findById("incomplete").orElseThrow();
+      ticket.state = null;
+      app.send(ticket.id, "sent");
+      ticket.state = "complete";
+    });
 
     assertThat(app.arrivedValues()).containsExactly("sent");
   }
@@ -131,12 +126,11 @@ class JpaOrderIT {
     String padding = "x".repeat(2_000);
     List<String> numbers = IntStream.range(0, 15_000).mapToObj(Integer::toString).toList();
 
-    app.inTransaction(
-        () -> {
-          long before = liveBytes();
-          numbers.forEach(number -> app.send("key", number + padding));
-          assertThat(liveBytes() - before).isLessThan(20_000_000);
-        });
+    app.inTransaction(() -> {
+      long before = liveBytes();
+      numbers.forEach(number -> app.send("key", number + padding));
+      assertThat(liveBytes() - before).isLessThan(20_000_000);
+    });
 
     assertThat(app.arrivedValues().stream().map(value -> value.replace(padding, "")).toList())
         .isEqualTo(numbers);
@@ -149,40 +143,36 @@ class JpaOrderIT {
 
   @Test
   void should_discard_the_sends_that_a_rollback_to_a_savepoint_undoes() {
-    app.inTransaction(
-        () -> {
-          for (String value : List.of("undone", "first", "undone", "undone", "second", "undone")) {
-            app.jdbc.execute("SAVEPOINT item");
-            app.send("key", value);
-            app.jdbc.execute(value.equals("undone") ? "ROLLBACK TO item" : "RELEASE item");
-          }
-        });
+    app.inTransaction(() -> {
+      for (String value : List.of("undone", "first", "undone", "undone", "second", "undone")) {
+        app.jdbc.execute("SAVEPOINT item");
+        app.send("key", value);
+        app.jdbc.execute(value.equals("undone") ? "ROLLBACK TO item" : "RELEASE item");
+      }
+    });
 
     assertThat(app.arrivedValues()).containsExactly("first", "second");
   }
 
   @Test
   void should_follow_a_rollback_on_the_connection_itself() {
-    app.inTransaction(
-        () -> {
-          app.send("key", "undone");
-          app.entities.unwrap(Session.class).doWork(connection -> connection.rollback());
-          app.send("key", "last");
-        });
+    app.inTransaction(() -> {
+      app.send("key", "undone");
+      app.entities.unwrap(Session.class).doWork(connection -> connection.rollback());
+      app.send("key", "last");
+    });
 
     assertThat(app.arrivedValues()).containsExactly("last");
   }
 
   @Test
   void should_refuse_a_commit_on_the_connection_that_would_lack_the_sends() {
-    assertThatThrownBy(
-            () ->
-                app.inTransaction(
-                    () -> {
-                      app.tickets.saveAndFlush(new Ticket("chunk", "new"));
-                      app.send("key", "chunk");
-                      app.entities.unwrap(Session.class).doWork(connection -> connection.commit());
-                    }))
+    assertThatThrownBy(() ->
+            app.inTransaction(() -> {
+              app.tickets.saveAndFlush(new Ticket("chunk", "new"));
+              app.send("key", "chunk");
+              app.entities.unwrap(Session.class).doWork(connection -> connection.commit());
+            }))
         .hasStackTraceContaining("commit through Spring");
 
     assertThat(app.tickets.existsById("chunk")).isFalse();
@@ -194,32 +184,28 @@ class JpaOrderIT {
     DataSourceTransactionManager jdbc = new DataSourceTransactionManager(app.jdbc.getDataSource());
     app.context.getAutowireCapableBeanFactory().initializeBean(jdbc, "jdbcManager");
 
-    app.inTransaction(
-        () -> {
-          app.send("key", "1");
-          new TransactionTemplate(jdbc).executeWithoutResult(status -> app.send("key", "2"));
-          app.send("key", "3");
-        });
+    app.inTransaction(() -> {
+      app.send("key", "1");
+      new TransactionTemplate(jdbc).executeWithoutResult(status -> app.send("key", "2"));
+      app.send("key", "3");
+    });
 
     assertThat(app.arrivedValues()).containsExactly("1", "2", "3");
   }
 
   @Test
   void should_lose_no_send_to_a_reset_of_all_settings() {
-    app.inTransaction(
-        () -> {
-          app.send("key", "kept");
-          app.jdbc.execute("RESET ALL");
-        });
-    assertThatThrownBy(
-            () ->
-                app.inTransaction(
-                    () -> {
-                      app.tickets.save(new Ticket("reset", "new"));
-                      app.send("key", "first");
-                      app.send("key", "second");
-                      app.jdbc.execute("RESET ALL");
-                    }))
+    app.inTransaction(() -> {
+      app.send("key", "kept");
+      app.jdbc.execute("RESET ALL");
+    });
+    assertThatThrownBy(() ->
+            app.inTransaction(() -> {
+              app.tickets.save(new Ticket("reset", "new"));
+              app.send("key", "first");
+              app.send("key", "second");
+              app.jdbc.execute("RESET ALL");
+            }))
         .hasStackTraceContaining("reset your own settings by name");
 
     assertThat(app.tickets.existsById("reset")).isFalse();
@@ -228,14 +214,12 @@ class JpaOrderIT {
 
   @Test
   void should_refuse_an_invalid_record_at_the_send() {
-    assertThatThrownBy(
-            () ->
-                app.inTransaction(
-                    () -> {
-                      app.send("key", "valid");
-                      assertThatThrownBy(() -> app.send("key", "x".repeat(1_000_000)))
-                          .isInstanceOf(KafkaException.class);
-                    }))
+    assertThatThrownBy(() ->
+            app.inTransaction(() -> {
+              app.send("key", "valid");
+              assertThatThrownBy(() -> app.send("key", "x".repeat(1_000_000)))
+                  .isInstanceOf(KafkaException.class);
+            }))
         .isInstanceOf(UnexpectedRollbackException.class);
 
     assertThat(app.arrivedValues()).isEmpty();
@@ -247,14 +231,12 @@ class JpaOrderIT {
     OutboxEvent event = OutboxEvent.of(app.aggregate, "key", "Changed", "1");
     app.inTransaction(() -> outbox.publish(event));
 
-    assertThatThrownBy(
-            () ->
-                app.inTransaction(
-                    () -> {
-                      app.tickets.save(new Ticket("refused", "new"));
-                      app.send("key", "refused");
-                      outbox.publish(event);
-                    }))
+    assertThatThrownBy(() ->
+            app.inTransaction(() -> {
+              app.tickets.save(new Ticket("refused", "new"));
+              app.send("key", "refused");
+              outbox.publish(event);
+            }))
         .isInstanceOf(DuplicateEventException.class);
 
     assertThat(app.tickets.existsById("refused")).isFalse();

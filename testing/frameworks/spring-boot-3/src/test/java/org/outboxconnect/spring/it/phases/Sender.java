@@ -114,10 +114,9 @@ final class Sender implements AutoCloseable {
     phases = context.getBean(Phases.class);
     context
         .getBeansOfType(AbstractPlatformTransactionManager.class)
-        .forEach(
-            (name, manager) ->
-                manager.addListener(
-                    phases.listener(Phase.LAST_LISTENER_BEFORE, Phase.LAST_LISTENER_AFTER)));
+        .forEach((name, manager) ->
+            manager.addListener(
+                phases.listener(Phase.LAST_LISTENER_BEFORE, Phase.LAST_LISTENER_AFTER)));
     consumer.assign(List.of(new TopicPartition(topic, 0)));
     consumer.seek(new TopicPartition(topic, 0), 0);
   }

@@ -229,12 +229,11 @@ class SendsInTransactionsIT {
       app.phases.choose(
           Phase.AFTER_COMMIT,
           () ->
-              inner.executeWithoutResult(
-                  status -> {
-                    app.jdbc.update("INSERT INTO note VALUES ('undone')");
-                    app.send("undone");
-                    status.setRollbackOnly();
-                  }));
+              inner.executeWithoutResult(status -> {
+                app.jdbc.update("INSERT INTO note VALUES ('undone')");
+                app.send("undone");
+                status.setRollbackOnly();
+              }));
 
       inTransaction(app, "jpa", app.phases::joinSpring);
 
@@ -255,15 +254,14 @@ class SendsInTransactionsIT {
           for (String propagation : List.of("PROPAGATION_NESTED", "PROPAGATION_REQUIRES_NEW")) {
             TransactionTemplate inner = app.transactions("jdbc");
             inner.setPropagationBehaviorName(propagation);
-            inner.executeWithoutResult(
-                status -> {
-                  app.send("undone");
-                  locks.add(
-                      app.jdbc.queryForObject(
-                          "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ExclusiveLock' AND pid = pg_backend_pid()",
-                          Integer.class));
-                  status.setRollbackOnly();
-                });
+            inner.executeWithoutResult(status -> {
+              app.send("undone");
+              locks.add(
+                  app.jdbc.queryForObject(
+                      "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ExclusiveLock' AND pid = pg_backend_pid()",
+                      Integer.class));
+              status.setRollbackOnly();
+            });
           }
         });
 
@@ -377,15 +375,14 @@ class SendsInTransactionsIT {
     String value = "x".repeat(250_000);
     for (Sender app : apps) {
       app.transactions("jdbc")
-          .executeWithoutResult(
-              status -> {
-                long before = liveBytes();
-                for (int i = 0; i < 160; i++) {
-                  app.send(value);
-                }
-                assertThat(liveBytes() - before).isLessThan(20_000_000);
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            long before = liveBytes();
+            for (int i = 0; i < 160; i++) {
+              app.send(value);
+            }
+            assertThat(liveBytes() - before).isLessThan(20_000_000);
+            status.setRollbackOnly();
+          });
       assertThat(app.arrived()).hasSize(app.hasStarter ? 0 : 160);
     }
   }
@@ -440,11 +437,10 @@ class SendsInTransactionsIT {
           "jpa",
           () -> {
             app.send("outer");
-            inner.executeWithoutResult(
-                status -> {
-                  app.jdbc.execute("SET LOCAL lock_timeout = '5s'"); // instead of hanging
-                  app.send("inner");
-                });
+            inner.executeWithoutResult(status -> {
+              app.jdbc.execute("SET LOCAL lock_timeout = '5s'"); // instead of hanging
+              app.send("inner");
+            });
             none.executeWithoutResult(status -> app.send("none"));
             CompletableFuture.runAsync(() -> app.send("thread"), task -> new Thread(task).start())
                 .orTimeout(60, TimeUnit.SECONDS)
@@ -477,11 +473,10 @@ class SendsInTransactionsIT {
         () -> {
           outbox.publish(event.apply("outer"));
           // The starter does not know of this lock, as if another instance held it.
-          app.jdbc.execute(
-              (Connection connection) -> {
-                writer.append(connection, event.apply("foreign"));
-                return null;
-              });
+          app.jdbc.execute((Connection connection) -> {
+            writer.append(connection, event.apply("foreign"));
+            return null;
+          });
           inner.executeWithoutResult(status -> innerBody.run());
         };
 
@@ -514,11 +509,10 @@ class SendsInTransactionsIT {
         var request = new ProducerRecord<Object, Object>(app.topic, "key", "ping");
         String reply =
             app.transactions("jpa")
-                .execute(
-                    status -> {
-                      app.send("uncommitted");
-                      return client.sendAndReceive(request, Duration.ofSeconds(45)).join().value();
-                    });
+                .execute(status -> {
+                  app.send("uncommitted");
+                  return client.sendAndReceive(request, Duration.ofSeconds(45)).join().value();
+                });
 
         assertThat(reply).isEqualTo("pong");
         assertThat(app.arrived()).containsExactlyInAnyOrder("uncommitted", "ping");
@@ -573,11 +567,10 @@ class SendsInTransactionsIT {
       Phaser both = new Phaser(2);
       Runnable reader =
           () ->
-              readOnly.executeWithoutResult(
-                  status -> {
-                    both.arriveAndAwaitAdvance();
-                    app.send("read");
-                  });
+              readOnly.executeWithoutResult(status -> {
+                both.arriveAndAwaitAdvance();
+                app.send("read");
+              });
 
       var other =
           CompletableFuture.supplyAsync(

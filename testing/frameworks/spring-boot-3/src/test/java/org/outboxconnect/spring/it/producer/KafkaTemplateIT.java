@@ -200,15 +200,14 @@ class KafkaTemplateIT {
       assertThat(records)
           .filteredOn(record -> Arrays.equals(record.key(), direct.key()))
           .singleElement()
-          .satisfies(
-              record -> {
-                assertThat(record.value()).isEqualTo(direct.value());
-                assertThat(record.timestamp()).isEqualTo(direct.timestamp());
-                assertThat(record.headers().toArray())
-                    .startsWith(direct.headers().toArray())
-                    .hasSize(3);
-                assertThat(record.headers().lastHeader("eventId")).isNotNull();
-              });
+          .satisfies(record -> {
+            assertThat(record.value()).isEqualTo(direct.value());
+            assertThat(record.timestamp()).isEqualTo(direct.timestamp());
+            assertThat(record.headers().toArray())
+                .startsWith(direct.headers().toArray())
+                .hasSize(3);
+            assertThat(record.headers().lastHeader("eventId")).isNotNull();
+          });
       assertThat(records).extracting(ConsumerRecord::key).contains("text".getBytes(UTF_8));
       assertThat(read(topic + "-dlt", 1).get(0).headers().lastHeader("eventId")).isNull();
       assertThat(read(topic + "-early", 1)).hasSize(1);
@@ -234,43 +233,35 @@ class KafkaTemplateIT {
     EntityManager entities =
         SharedEntityManagerCreator.createSharedEntityManager(
             app.getBean(EntityManagerFactory.class));
-    inTransaction(
-        () -> {
-          entities.persist(new Parcel(1));
-          for (String name : List.of(topic, "direct" + topic, topic + "-dlt")) {
-            template().send(name, null, hourAgo, 42L, new Order(42, "same")).join();
-          }
-          new KafkaTemplate<>(
-                  template().getProducerFactory(), Map.of("key.serializer", StringSerializer.class))
-              .send(topic, "text", "override");
-          app.getBean(Outbox.class).publish(new Shipped(1));
-        });
+    inTransaction(() -> {
+      entities.persist(new Parcel(1));
+      for (String name : List.of(topic, "direct" + topic, topic + "-dlt")) {
+        template().send(name, null, hourAgo, 42L, new Order(42, "same")).join();
+      }
+      new KafkaTemplate<>(
+              template().getProducerFactory(), Map.of("key.serializer", StringSerializer.class))
+          .send(topic, "text", "override");
+      app.getBean(Outbox.class).publish(new Shipped(1));
+    });
     Map<Object, String> failures = Map.of("not a long", "unserializable", 3L, "x".repeat(950_000));
-    failures.forEach(
-        (key, value) ->
-            assertThatThrownBy(
-                    () ->
-                        inTransaction(
-                            () -> {
-                              entities.persist(new Parcel(3));
-                              template().send(topic, 3L, "rolledBack");
-                              assertThatThrownBy(() -> template().send(topic, key, value))
-                                  .isInstanceOf(RuntimeException.class);
-                            }))
-                .isInstanceOf(UnexpectedRollbackException.class));
-    assertThatThrownBy(
-            () ->
-                inTransaction(
-                    () -> {
-                      assertThatThrownBy(
-                              () ->
-                                  inTransaction(
-                                      () -> {
-                                        throw new IllegalStateException("caught");
-                                      }))
-                          .hasMessage("caught");
-                      template().send(topic, 3L, "doomed");
-                    }))
+    failures.forEach((key, value) ->
+        assertThatThrownBy(() ->
+                inTransaction(() -> {
+                  entities.persist(new Parcel(3));
+                  template().send(topic, 3L, "rolledBack");
+                  assertThatThrownBy(() -> template().send(topic, key, value))
+                      .isInstanceOf(RuntimeException.class);
+                }))
+            .isInstanceOf(UnexpectedRollbackException.class));
+    assertThatThrownBy(() ->
+            inTransaction(() -> {
+              assertThatThrownBy(() ->
+                      inTransaction(() -> {
+                        throw new IllegalStateException("caught");
+                      }))
+                  .hasMessage("caught");
+              template().send(topic, 3L, "doomed");
+            }))
         .isInstanceOf(UnexpectedRollbackException.class);
     Parcel parcel = new Parcel(4);
     parcel.callback = () -> template().send(topic, "callback");
@@ -281,20 +272,19 @@ class KafkaTemplateIT {
     template().send(topic, "none");
     for (boolean commits : List.of(true, false)) {
       transactions()
-          .executeWithoutResult(
-              status -> {
-                TransactionSynchronizationManager.registerSynchronization(
-                    new TransactionSynchronization() {
-                      @Override
-                      public void afterCompletion(int outcome) {
-                        template().send(topic, commits ? "afterCommit" : "afterRollback");
-                      }
-                    });
-                if (!commits) {
-                  jdbc().update("INSERT INTO parcel VALUES (5)");
-                  status.setRollbackOnly();
-                }
-              });
+          .executeWithoutResult(status -> {
+            TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                  @Override
+                  public void afterCompletion(int outcome) {
+                    template().send(topic, commits ? "afterCommit" : "afterRollback");
+                  }
+                });
+            if (!commits) {
+              jdbc().update("INSERT INTO parcel VALUES (5)");
+              status.setRollbackOnly();
+            }
+          });
     }
     EntityManagerFactory factory = app.getBean(EntityManagerFactory.class);
     try (EntityManager view = factory.createEntityManager()) {
@@ -326,11 +316,10 @@ class KafkaTemplateIT {
       assertThatThrownBy(() -> bridge.send(topic, new Order(1, "outside")))
           .hasStackTraceContaining("outside-transaction is fail");
       transactions()
-          .executeWithoutResult(
-              status -> {
-                bridge.send(topic, new Order(2, "rolledBack"));
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            bridge.send(topic, new Order(2, "rolledBack"));
+            status.setRollbackOnly();
+          });
       inTransaction(() -> bridge.send(topic, new Order(3, "committed")));
 
       ConsumerRecord<byte[], byte[]> record = read(topic, 1).get(0);

@@ -161,12 +161,11 @@ class RecipesIT {
     try (ConfigurableApplicationContext app = start(Modulith.class, "changed-orders")) {
       rollBack(app, () -> app.publishEvent(new OrderChanged(7, 0)));
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status -> {
-                app.publishEvent(new OrderChanged(7, 1));
-                app.publishEvent(new Internal(7));
-                app.publishEvent(new OrderChanged(7, 2));
-              });
+          .executeWithoutResult(status -> {
+            app.publishEvent(new OrderChanged(7, 1));
+            app.publishEvent(new Internal(7));
+            app.publishEvent(new OrderChanged(7, 2));
+          });
 
       assertThat(read("changed-orders", 2))
           .containsExactly("7 {\"id\":7,\"version\":1}", "7 {\"id\":7,\"version\":2}");
@@ -183,11 +182,10 @@ class RecipesIT {
 
   private static void rollBack(ConfigurableApplicationContext app, Runnable work) {
     app.getBean(TransactionTemplate.class)
-        .executeWithoutResult(
-            status -> {
-              work.run();
-              status.setRollbackOnly();
-            });
+        .executeWithoutResult(status -> {
+          work.run();
+          status.setRollbackOnly();
+        });
   }
 
   private static List<String> read(String topic, int count) {

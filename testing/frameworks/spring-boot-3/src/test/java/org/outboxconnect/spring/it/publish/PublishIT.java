@@ -87,11 +87,10 @@ class PublishIT {
   void should_serialize_with_the_applications_mapper_and_count_the_commit() {
     OrderPlaced event = new OrderPlaced(42, new BigDecimal("12.50"), Instant.EPOCH);
     UUID id = transactions.execute(status -> outbox.publish(event));
-    transactions.executeWithoutResult(
-        status -> {
-          outbox.publish(event);
-          status.setRollbackOnly();
-        });
+    transactions.executeWithoutResult(status -> {
+      outbox.publish(event);
+      status.setRollbackOnly();
+    });
 
     assertThat(events("concat_ws(' ', id, aggregate_type, aggregate_id, event_type, payload)"))
         .containsExactly(
@@ -145,10 +144,9 @@ class PublishIT {
         List.<Object>of(
             new com.fasterxml.jackson.databind.ObjectMapper().readTree(json),
             new tools.jackson.databind.ObjectMapper().readTree(json))) {
-      transactions.execute(
-          status ->
-              outbox.publishAll(
-                  List.of(OutboxEvent.of("order", "1", "Tree", tree), new WithTree("1", tree))));
+      transactions.execute(status ->
+          outbox.publishAll(
+              List.of(OutboxEvent.of("order", "1", "Tree", tree), new WithTree("1", tree))));
     }
 
     assertThat(events("coalesce(payload -> 'tree', payload)::text"))
@@ -165,21 +163,17 @@ class PublishIT {
     CyclicBarrier together = new CyclicBarrier(2);
     ExecutorService threads = Executors.newFixedThreadPool(2);
     Stream.of("paid", "cancelled")
-        .map(
-            status ->
-                CompletableFuture.runAsync(
-                    () ->
-                        IntStream.rangeClosed(1, orders)
-                            .forEach(
-                                id ->
-                                    transactions.executeWithoutResult(
-                                        unused -> {
-                                          purchases.save(new Purchase(String.valueOf(id), status));
-                                          meet(together);
-                                          outbox.publish(
-                                              new StatusChanged(String.valueOf(id), status));
-                                        })),
-                    threads))
+        .map(status ->
+            CompletableFuture.runAsync(
+                () ->
+                    IntStream.rangeClosed(1, orders)
+                        .forEach(id ->
+                            transactions.executeWithoutResult(unused -> {
+                              purchases.save(new Purchase(String.valueOf(id), status));
+                              meet(together);
+                              outbox.publish(new StatusChanged(String.valueOf(id), status));
+                            })),
+                threads))
         .toList()
         .forEach(CompletableFuture::join);
     threads.shutdown();
@@ -241,29 +235,28 @@ class PublishIT {
             calls.add(phase + " refused");
           }
         };
-    transactions.executeWithoutResult(
-        status -> {
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean readOnly) {
-                  publish.accept("beforeCommit");
-                }
+    transactions.executeWithoutResult(status -> {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+              publish.accept("beforeCommit");
+            }
 
-                @Override
-                public void afterCommit() {
-                  publish.accept("afterCommit");
-                }
+            @Override
+            public void afterCommit() {
+              publish.accept("afterCommit");
+            }
 
-                @Override
-                public void afterCompletion(int outcome) {
-                  publish.accept("afterCompletion");
-                }
-              });
-          if (rollsBack) {
-            status.setRollbackOnly();
-          }
-        });
+            @Override
+            public void afterCompletion(int outcome) {
+              publish.accept("afterCompletion");
+            }
+          });
+      if (rollsBack) {
+        status.setRollbackOnly();
+      }
+    });
 
     assertThat(String.join(",", calls)).isEqualTo(expected);
     assertThat(events("payload ->> 'status'")).hasSize(rollsBack ? 0 : 1);
@@ -271,15 +264,12 @@ class PublishIT {
 
   @Test
   void should_fail_the_commit_when_an_sql_error_was_swallowed() {
-    assertThatThrownBy(
-            () ->
-                transactions.executeWithoutResult(
-                    status -> {
-                      outbox.publish(new StatusChanged("1", "lost"));
-                      assertThatThrownBy(
-                              () -> app.getBean(JdbcTemplate.class).execute("SELECT 1 / 0"))
-                          .isInstanceOf(DataAccessException.class);
-                    }))
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(status -> {
+              outbox.publish(new StatusChanged("1", "lost"));
+              assertThatThrownBy(() -> app.getBean(JdbcTemplate.class).execute("SELECT 1 / 0"))
+                  .isInstanceOf(DataAccessException.class);
+            }))
         .isInstanceOf(AbortedTransactionException.class);
   }
 
@@ -295,10 +285,9 @@ class PublishIT {
             "0 members with @AggregateId",
             new StatusChanged(null, "new"),
             "@AggregateId is null")
-        .forEach(
-            (event, message) ->
-                assertThatThrownBy(() -> transactions.execute(status -> outbox.publish(event)))
-                    .hasMessageContaining(message));
+        .forEach((event, message) ->
+            assertThatThrownBy(() -> transactions.execute(status -> outbox.publish(event)))
+                .hasMessageContaining(message));
   }
 
   private static List<String> events(String expression) {

@@ -83,11 +83,10 @@ class CancellationIT {
       await()
           .atMost(GENEROUS)
           .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () -> {
-                System.gc();
-                assertThat(jdbc.queryForList(OPEN_TRANSACTIONS)).isEmpty();
-              });
+          .untilAsserted(() -> {
+            System.gc();
+            assertThat(jdbc.queryForList(OPEN_TRANSACTIONS)).isEmpty();
+          });
     }
 
     assertThat(jdbc.queryForList(ORDERS + " EXCEPT " + EVENTS)).isEmpty();
@@ -165,13 +164,12 @@ class CancellationIT {
 
       orders
           .transactions
-          .execute(
-              transaction -> {
-                transaction.setRollbackOnly();
-                return TransactionSynchronizationManager.forCurrentTransaction()
-                    .doOnNext(current -> current.registerSynchronization(callback))
-                    .then(orders.place("o-1"));
-              })
+          .execute(transaction -> {
+            transaction.setRollbackOnly();
+            return TransactionSynchronizationManager.forCurrentTransaction()
+                .doOnNext(current -> current.registerSynchronization(callback))
+                .then(orders.place("o-1"));
+          })
           .blockLast(GENEROUS);
 
       assertThat(jdbc.queryForList(ORDERS)).isEmpty();
@@ -199,21 +197,17 @@ class CancellationIT {
     try (ConfigurableApplicationContext app = start()) {
       ReactiveOrders orders = app.getBean(ReactiveOrders.class);
       Mono<?> rollBackSoon =
-          orders.database.inConnection(
-              connection -> {
-                var rollback = connection.createStatement("SELECT pg_sleep(0.5); ROLLBACK");
-                Flux.from(rollback.execute())
-                    .flatMap(result -> result.getRowsUpdated())
-                    .subscribe();
-                return Mono.empty();
-              });
+          orders.database.inConnection(connection -> {
+            var rollback = connection.createStatement("SELECT pg_sleep(0.5); ROLLBACK");
+            Flux.from(rollback.execute()).flatMap(result -> result.getRowsUpdated()).subscribe();
+            return Mono.empty();
+          });
 
-      assertThatThrownBy(
-              () ->
-                  rollBackSoon
-                      .then(orders.outbox.publish(new ReactiveOrders.OrderPlaced("alone")))
-                      .as(orders.transactions::transactional)
-                      .block())
+      assertThatThrownBy(() ->
+              rollBackSoon
+                  .then(orders.outbox.publish(new ReactiveOrders.OrderPlaced("alone")))
+                  .as(orders.transactions::transactional)
+                  .block())
           .isInstanceOf(IllegalTransactionStateException.class);
       assertThat(jdbc.queryForList(EVENTS)).isEmpty();
     }
@@ -226,13 +220,12 @@ class CancellationIT {
     AtomicInteger started = new AtomicInteger();
     while (cancelled.get() < CANCELLATIONS) {
       Flux.range(0, 8)
-          .flatMap(
-              each ->
-                  place
-                      .apply("o-" + started.incrementAndGet())
-                      .timeout(Duration.ofNanos(random.nextInt(3_000_000)))
-                      .doOnError(TimeoutException.class, timeout -> cancelled.incrementAndGet())
-                      .onErrorComplete(TimeoutException.class))
+          .flatMap(each ->
+              place
+                  .apply("o-" + started.incrementAndGet())
+                  .timeout(Duration.ofNanos(random.nextInt(3_000_000)))
+                  .doOnError(TimeoutException.class, timeout -> cancelled.incrementAndGet())
+                  .onErrorComplete(TimeoutException.class))
           .then(place.apply("o-" + started.incrementAndGet()))
           .block(GENEROUS);
     }

@@ -67,30 +67,28 @@ class ReactiveIT {
       AtomicReference<Throwable> afterCommit = new AtomicReference<>();
       Mono<Void> publishAfterCommit =
           TransactionSynchronizationManager.forCurrentTransaction()
-              .doOnNext(
-                  transaction ->
-                      transaction.registerSynchronization(
-                          new TransactionSynchronization() {
-                            @Override
-                            public Mono<Void> afterCommit() {
-                              return outbox
-                                  .publish(new OrderPlaced("late"))
-                                  .doOnError(afterCommit::set)
-                                  .onErrorComplete()
-                                  .then();
-                            }
-                          }))
+              .doOnNext(transaction ->
+                  transaction.registerSynchronization(
+                      new TransactionSynchronization() {
+                        @Override
+                        public Mono<Void> afterCommit() {
+                          return outbox
+                              .publish(new OrderPlaced("late"))
+                              .doOnError(afterCommit::set)
+                              .onErrorComplete()
+                              .then();
+                        }
+                      }))
               .then();
 
       UUID id = transactions.transactional(outbox.publish(new OrderPlaced("committed"))).block();
-      assertThatThrownBy(
-              () ->
-                  transactions
-                      .transactional(
-                          outbox
-                              .publish(new OrderPlaced("rolled back"))
-                              .then(app.getBean(DatabaseClient.class).sql("SELECT 1 / 0").then()))
-                      .block())
+      assertThatThrownBy(() ->
+              transactions
+                  .transactional(
+                      outbox
+                          .publish(new OrderPlaced("rolled back"))
+                          .then(app.getBean(DatabaseClient.class).sql("SELECT 1 / 0").then()))
+                  .block())
           .hasMessageContaining("SELECT 1 / 0");
       assertThatThrownBy(() -> outbox.publish(new OrderPlaced("outside")).block())
           .isInstanceOf(IllegalTransactionStateException.class);

@@ -53,11 +53,10 @@ class ReactiveServiceIT {
     public Mono<Void> ship(String orderId) {
       return super.ship(orderId)
           .then(
-              Mono.defer(
-                  () ->
-                      HAS_FAILED.getAndSet(true)
-                          ? Mono.empty()
-                          : Mono.error(new IllegalStateException())));
+              Mono.defer(() ->
+                  HAS_FAILED.getAndSet(true)
+                      ? Mono.empty()
+                      : Mono.error(new IllegalStateException())));
     }
   }
 
@@ -216,25 +215,21 @@ class ReactiveServiceIT {
       orders.place("o-1").block();
       await()
           .atMost(GENEROUS)
-          .until(
-              () ->
-                  jdbc.update(
-                          "UPDATE outbox_connect.outbox SET published_at = NULL WHERE published_at IS NOT NULL")
-                      == 1);
+          .until(() ->
+              jdbc.update(
+                      "UPDATE outbox_connect.outbox SET published_at = NULL WHERE published_at IS NOT NULL")
+                  == 1);
       await()
           .atMost(GENEROUS)
-          .until(
-              () ->
-                  jdbc.queryForList("SELECT FROM outbox_connect.outbox WHERE published_at IS NULL")
-                      .isEmpty());
+          .until(() ->
+              jdbc.queryForList("SELECT FROM outbox_connect.outbox WHERE published_at IS NULL")
+                  .isEmpty());
       orders.place("o-2").block();
 
       await()
           .atMost(GENEROUS)
-          .until(
-              () ->
-                  jdbc.queryForList("SELECT order_id FROM shipments", String.class)
-                      .contains("o-2"));
+          .until(() ->
+              jdbc.queryForList("SELECT order_id FROM shipments", String.class).contains("o-2"));
       assertThat(FailingOnce.HAS_FAILED).isTrue();
       assertThat(jdbc.queryForList("SELECT order_id FROM shipments", String.class))
           .containsExactly("o-1", "o-2");

@@ -56,10 +56,8 @@ class RelayIT {
           .atMost(Duration.ofSeconds(60))
           .until(() -> meters.timer("outbox.relay.polls").count() > 0);
       app.getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              status ->
-                  app.getBean(Outbox.class)
-                      .publish(OutboxEvent.of("relayed", "1", "Placed", "{}")));
+          .executeWithoutResult(status ->
+              app.getBean(Outbox.class).publish(OutboxEvent.of("relayed", "1", "Placed", "{}")));
 
       await()
           .atMost(Duration.ofSeconds(45))

@@ -187,11 +187,10 @@ class DefaultSendsIT {
   @Test
   void should_store_a_send_whose_exception_nobody_would_get() {
     inTransaction(status -> sendAfterCompletion("committed"));
-    inTransaction(
-        status -> {
-          sendAfterCompletion("rolled back");
-          status.setRollbackOnly();
-        });
+    inTransaction(status -> {
+      sendAfterCompletion("rolled back");
+      status.setRollbackOnly();
+    });
     app.getBean(Senders.class).sendAsynchronously();
     var unusedTask =
         app.getBean(TaskScheduler.class).schedule(() -> send("scheduled"), Instant.now());

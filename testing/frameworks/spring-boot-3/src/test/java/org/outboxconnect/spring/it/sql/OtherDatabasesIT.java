@@ -111,10 +111,8 @@ class OtherDatabasesIT {
     }
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () ->
-                jdbc.queryForList("SELECT id FROM outbox WHERE published_at IS NOT NULL").size()
-                    == 1);
+        .until(() ->
+            jdbc.queryForList("SELECT id FROM outbox WHERE published_at IS NOT NULL").size() == 1);
     assertThat(Servers.health(app))
         .startsWith("UP")
         .contains("maxEventAgeSeconds=0", "relayBuckets=64")
@@ -134,22 +132,19 @@ class OtherDatabasesIT {
     mariadb = SqlDatabaseServer.start(SqlProduct.MARIADB);
     requireRollbacks(mariadb);
 
-    assertThatThrownBy(
-            () ->
-                transactions.executeWithoutResult(
-                    status -> {
-                      // As after a deadlock, in statements that the starter does not see.
-                      entities
-                          .unwrap(Session.class)
-                          .doWork(
-                              connection -> {
-                                try (Statement update = connection.createStatement()) {
-                                  update.execute("UPDATE account SET balance = 3");
-                                }
-                                connection.rollback();
-                              });
-                      outbox.publish(OutboxEvent.of("account", "1", "Credited", "{}"));
-                    }))
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(status -> {
+              // As after a deadlock, in statements that the starter does not see.
+              entities
+                  .unwrap(Session.class)
+                  .doWork(connection -> {
+                    try (Statement update = connection.createStatement()) {
+                      update.execute("UPDATE account SET balance = 3");
+                    }
+                    connection.rollback();
+                  });
+              outbox.publish(OutboxEvent.of("account", "1", "Credited", "{}"));
+            }))
         .isInstanceOf(UnexpectedRollbackException.class);
   }
 
@@ -166,28 +161,23 @@ class OtherDatabasesIT {
           "INSERT INTO ballast VALUES (0)"
               + ", (0)".repeat(200)); // the server rolls back the smaller transaction
       statement.execute("UPDATE account SET balance = 2 WHERE id = 2");
-      assertThatThrownBy(
-              () ->
-                  transactions.executeWithoutResult(
-                      status -> {
-                        // JPA's statement comes first, so that it has to set the mark.
-                        entities
-                            .createNativeQuery("UPDATE account SET balance = 1 WHERE id = 1")
-                            .executeUpdate();
-                        CompletableFuture<Throwable> blocked =
-                            CompletableFuture.supplyAsync(
-                                () ->
-                                    catchThrowable(
-                                        () ->
-                                            statement.execute(
-                                                "UPDATE account SET balance = 2 WHERE id = 1")),
-                                rivals);
-                        assertThatThrownBy(
-                                () -> jdbc.update("UPDATE account SET balance = 1 WHERE id = 2"))
-                            .hasMessageContaining("Deadlock");
-                        assertThat(blocked.join()).isNull();
-                        outbox.publish(OutboxEvent.of("account", "1", "Credited", "{}"));
-                      }))
+      assertThatThrownBy(() ->
+              transactions.executeWithoutResult(status -> {
+                // JPA's statement comes first, so that it has to set the mark.
+                entities
+                    .createNativeQuery("UPDATE account SET balance = 1 WHERE id = 1")
+                    .executeUpdate();
+                CompletableFuture<Throwable> blocked =
+                    CompletableFuture.supplyAsync(
+                        () ->
+                            catchThrowable(() ->
+                                statement.execute("UPDATE account SET balance = 2 WHERE id = 1")),
+                        rivals);
+                assertThatThrownBy(() -> jdbc.update("UPDATE account SET balance = 1 WHERE id = 2"))
+                    .hasMessageContaining("Deadlock");
+                assertThat(blocked.join()).isNull();
+                outbox.publish(OutboxEvent.of("account", "1", "Credited", "{}"));
+              }))
           .isInstanceOf(UnexpectedRollbackException.class)
           .hasMessageContaining("deadlock");
     }
@@ -200,16 +190,14 @@ class OtherDatabasesIT {
     OutboxEvent event = OutboxEvent.of("account", "1", "Opened", "{\"a\":1}");
     transactions.executeWithoutResult(status -> outbox.publish(event));
 
-    assertThatThrownBy(
-            () ->
-                transactions.executeWithoutResult(
-                    status -> {
-                      entities.find(Account.class, 1).balance = 5;
-                      assertThatThrownBy(() -> outbox.publish(event))
-                          .isInstanceOf(DuplicateEventException.class);
-                      assertThat(status.isRollbackOnly()).isTrue();
-                      entities.find(Account.class, 2).balance = 5;
-                    }))
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(status -> {
+              entities.find(Account.class, 1).balance = 5;
+              assertThatThrownBy(() -> outbox.publish(event))
+                  .isInstanceOf(DuplicateEventException.class);
+              assertThat(status.isRollbackOnly()).isTrue();
+              entities.find(Account.class, 2).balance = 5;
+            }))
         .isInstanceOf(UnexpectedRollbackException.class);
     assertThat(jdbc.queryForList("SELECT balance FROM account", Integer.class)).containsOnly(0);
   }

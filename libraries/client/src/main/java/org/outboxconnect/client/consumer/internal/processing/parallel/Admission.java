@@ -67,24 +67,23 @@ final class Admission {
                     Collectors.mapping(
                         record -> arrivalOf(record, begun.parked()), Collectors.toList())));
     List<TopicPartition> crashed = new ArrayList<>();
-    lanes.change(
-        partitions -> {
-          for (Progress row : begun.previous()) {
-            TopicPartition partition = row.partition();
-            List<Arrival<Pending>> own = arrivals.get(partition);
-            if (own == null || batch.isRevoked(partition)) {
-              continue;
-            }
-            if (!open.containsKey(partition)) {
-              if (row.interrupted()) {
-                crashed.add(partition);
-              }
-              partitions.open(
-                  partition, own.get(0).offset(), batch.checkpoint(partition), crashedTo(row));
-            }
-            batch.continueAt(partition, partitions.add(partition, own, batch.position(partition)));
+    lanes.change(partitions -> {
+      for (Progress row : begun.previous()) {
+        TopicPartition partition = row.partition();
+        List<Arrival<Pending>> own = arrivals.get(partition);
+        if (own == null || batch.isRevoked(partition)) {
+          continue;
+        }
+        if (!open.containsKey(partition)) {
+          if (row.interrupted()) {
+            crashed.add(partition);
           }
-        });
+          partitions.open(
+              partition, own.get(0).offset(), batch.checkpoint(partition), crashedTo(row));
+        }
+        batch.continueAt(partition, partitions.add(partition, own, batch.position(partition)));
+      }
+    });
     if (!crashed.isEmpty()) {
       LOG.log(
           Level.WARNING,
@@ -121,11 +120,10 @@ final class Admission {
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.checkedRanges();
     // Adjust the ranges for the detection of a crash, as described above.
-    ranges.replaceAll(
-        (partition, range) ->
-            open.containsKey(partition) || range.first() == range.end()
-                ? new Range(0, 0)
-                : new Range(range.first(), range.end() + ParallelProcessor.READ_AHEAD.records()));
+    ranges.replaceAll((partition, range) ->
+        open.containsKey(partition) || range.first() == range.end()
+            ? new Range(0, 0)
+            : new Range(range.first(), range.end() + ParallelProcessor.READ_AHEAD.records()));
     Begun begun = Begun.begin(settings, tables, batch, ranges, records);
     Map<TopicPartition, Long> marks = new HashMap<>();
     for (Progress row : begun.previous()) {

@@ -75,14 +75,13 @@ final class CallNotes {
   private synchronized void begin(ConsumerDatabase database) {
     Pending pending = task.record();
     RetryState before =
-        database.query(
-            tables -> {
-              if (pending.hasUnprovenAttempt) {
-                tables.attempts().cancel(record, RetryState.UNTRIED);
-              }
-              tables.attempts().calls().start(record, 0);
-              return isAlone ? tables.attempts().start(record, 0) : RetryState.UNTRIED;
-            });
+        database.query(tables -> {
+          if (pending.hasUnprovenAttempt) {
+            tables.attempts().cancel(record, RetryState.UNTRIED);
+          }
+          tables.attempts().calls().start(record, 0);
+          return isAlone ? tables.attempts().start(record, 0) : RetryState.UNTRIED;
+        });
     pending.hasUnprovenAttempt = false;
     beforeAttempt = isAlone ? before : null;
   }

@@ -259,15 +259,14 @@ final class Lanes {
   private void start(Lane lane, Set<TopicPartition> partitions, Work work, Runnable abandon) {
     lane.stop.reset();
     busy.put(lane, partitions);
-    threads.execute(
-        () -> {
-          lane.thread = Thread.currentThread();
-          try {
-            end(lane, work.run(), null);
-          } catch (Throwable failure) {
-            end(lane, abandon, failure);
-          }
-        });
+    threads.execute(() -> {
+      lane.thread = Thread.currentThread();
+      try {
+        end(lane, work.run(), null);
+      } catch (Throwable failure) {
+        end(lane, abandon, failure);
+      }
+    });
   }
 
   private synchronized void end(Lane lane, Runnable report, @Nullable Throwable failure) {

@@ -141,11 +141,10 @@ public final class ParallelProcessor implements Processor {
       checkpoints.put(pass.partition(), pass.checkpoint());
       pass.rows().forEach(record -> (record.isOfTenant ? ofTenants : own).add(record));
     }
-    database.execute(
-        tables -> {
-          rows.require(tables.connection(), own);
-          tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
-        });
+    database.execute(tables -> {
+      rows.require(tables.connection(), own);
+      tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
+    });
     // The application's MessageContext can put inbox rows into a tenant's database. The transaction
     // above runs in the consumer's own database, so it cannot check that those rows still exist.
     // They are checked here instead, after inbox_progress has advanced. That is safe if the two
@@ -158,9 +157,8 @@ public final class ParallelProcessor implements Processor {
   }
 
   private void report(Batch batch, Map<TopicPartition, Standing> standings) {
-    standings.forEach(
-        (partition, standing) ->
-            batch.report(partition, standing.committable(), standing.checkpoint()));
+    standings.forEach((partition, standing) ->
+        batch.report(partition, standing.committable(), standing.checkpoint()));
     reported = committable(standings);
   }
 
@@ -181,12 +179,11 @@ public final class ParallelProcessor implements Processor {
     lanes.stop(standings.keySet());
     lanes.change(open -> open.close(standings.keySet()));
     lanes.setRestored(false);
-    standings.forEach(
-        (partition, standing) -> {
-          Range polled = batch.ranges().get(partition);
-          long firstPolled = polled == null ? Long.MAX_VALUE : polled.first();
-          batch.continueAt(partition, Math.min(standing.committable(), firstPolled));
-        });
+    standings.forEach((partition, standing) -> {
+      Range polled = batch.ranges().get(partition);
+      long firstPolled = polled == null ? Long.MAX_VALUE : polled.first();
+      batch.continueAt(partition, Math.min(standing.committable(), firstPolled));
+    });
     report(batch, standings);
     if (!standings.isEmpty()) {
       LOG.log(
@@ -205,19 +202,17 @@ public final class ParallelProcessor implements Processor {
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> crashed = new HashMap<>();
-    standings.forEach(
-        (partition, standing) -> {
-          if (standing.crashedTo() > 0) {
-            crashed.put(partition, standing.crashedTo());
-          }
-        });
-    database.execute(
-        tables -> {
-          tables.progress().cancel(standings.keySet());
-          if (!crashed.isEmpty()) {
-            tables.progress().mark(crashed);
-          }
-        });
+    standings.forEach((partition, standing) -> {
+      if (standing.crashedTo() > 0) {
+        crashed.put(partition, standing.crashedTo());
+      }
+    });
+    database.execute(tables -> {
+      tables.progress().cancel(standings.keySet());
+      if (!crashed.isEmpty()) {
+        tables.progress().mark(crashed);
+      }
+    });
   }
 
   @Override

@@ -139,12 +139,11 @@ public final class Outages {
   /** The names of the partitions whose outage has not yet lasted for {@code maxWait}. */
   public Set<String> waiting() {
     Set<String> names = new HashSet<>();
-    outages.forEach(
-        (partition, outage) -> {
-          if (mayWait(outage)) {
-            names.add(partition.toString());
-          }
-        });
+    outages.forEach((partition, outage) -> {
+      if (mayWait(outage)) {
+        names.add(partition.toString());
+      }
+    });
     return names;
   }
 

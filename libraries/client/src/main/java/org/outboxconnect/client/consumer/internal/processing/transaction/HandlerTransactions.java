@@ -220,16 +220,15 @@ public final class HandlerTransactions {
    */
   private boolean isRecorded(List<UUID> ids) {
     try {
-      return database.query(
-          tables -> {
-            if (settings
-                .inbox()
-                .recordAll(tables.connection(), ids)
-                .contains(InboxOutcome.FIRST_TIME)) {
-              throw new NotRecorded();
-            }
-            return true;
-          });
+      return database.query(tables -> {
+        if (settings
+            .inbox()
+            .recordAll(tables.connection(), ids)
+            .contains(InboxOutcome.FIRST_TIME)) {
+          throw new NotRecorded();
+        }
+        return true;
+      });
     } catch (NotRecorded rolledBack) {
       return false;
     }

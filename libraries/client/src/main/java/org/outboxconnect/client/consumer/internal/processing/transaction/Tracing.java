@@ -97,14 +97,13 @@ public final class Tracing {
     SpanBuilder span = tracer.spanBuilder(planned.name()).setSpanKind(SpanKind.CONSUMER);
     planned
         .attributes()
-        .forEach(
-            (key, value) -> {
-              if (value instanceof Long number) {
-                span.setAttribute(key, number.longValue());
-              } else {
-                span.setAttribute(key, value.toString());
-              }
-            });
+        .forEach((key, value) -> {
+          if (value instanceof Long number) {
+            span.setAttribute(key, number.longValue());
+          } else {
+            span.setAttribute(key, value.toString());
+          }
+        });
     if (planned.continuesTrace()) {
       span.setParent(writer);
     } else {

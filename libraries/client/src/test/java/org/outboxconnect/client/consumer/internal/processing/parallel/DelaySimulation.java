@@ -168,9 +168,8 @@ final class DelaySimulation {
         peer.round();
       }
       deadlines.keySet().removeIf(world.database::hasRow);
-      deadlines.forEach(
-          (record, deadline) ->
-              require(world.now <= deadline, "%s is delayed by %s", record, disruption));
+      deadlines.forEach((record, deadline) ->
+          require(world.now <= deadline, "%s is delayed by %s", record, disruption));
     }
   }
 

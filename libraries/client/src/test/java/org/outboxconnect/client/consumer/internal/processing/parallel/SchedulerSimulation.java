@@ -97,10 +97,8 @@ final class SchedulerSimulation {
   private boolean isFinished() {
     return log.partitions.values().stream()
         .flatMap(List::stream)
-        .allMatch(
-            record ->
-                database.isSettled(record)
-                    && record.offset() < committed(record.partition()).offset());
+        .allMatch(record ->
+            database.isSettled(record) && record.offset() < committed(record.partition()).offset());
   }
 
   private void injectFault() {

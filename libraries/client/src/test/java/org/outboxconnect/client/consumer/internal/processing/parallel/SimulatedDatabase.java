@@ -96,10 +96,9 @@ final class SimulatedDatabase {
   boolean isKeyParkedBefore(Logged record) {
     return record.event().key() != null
         && tables.parked.stream()
-            .anyMatch(
-                other ->
-                    record.event().key().equals(other.event().key())
-                        && other.offset() < record.offset());
+            .anyMatch(other ->
+                record.event().key().equals(other.event().key())
+                    && other.offset() < record.offset());
   }
 
   /** Commits a record's effect and its inbox row. */

@@ -424,23 +424,20 @@ final class SimulatedMember {
 
   private void report() {
     open.standings()
-        .forEach(
-            (partition, standing) ->
-                assigned.put(
-                    partition, new Batch.Commit(standing.position(), standing.checkpoint())));
+        .forEach((partition, standing) ->
+            assigned.put(partition, new Batch.Commit(standing.position(), standing.checkpoint())));
   }
 
   private void commit() {
     boolean commitsPosition = world.has(SchedulerDefect.COMMITS_WHAT_IT_HAS_ONLY_READ);
     open.standings()
-        .forEach(
-            (partition, standing) ->
-                world.commit(
-                    this,
-                    partition,
-                    new Batch.Commit(
-                        commitsPosition ? standing.position() : standing.committable(),
-                        standing.checkpoint())));
+        .forEach((partition, standing) ->
+            world.commit(
+                this,
+                partition,
+                new Batch.Commit(
+                    commitsPosition ? standing.position() : standing.committable(),
+                    standing.checkpoint())));
   }
 
   private void readAgain() {
@@ -449,11 +446,10 @@ final class SimulatedMember {
     lanes.forEach(lane -> lane.isStopped = true);
     open.close(standings.keySet());
     isRestored = false;
-    standings.forEach(
-        (partition, standing) -> {
-          assigned.put(partition, new Batch.Commit(standing.committable(), standing.checkpoint()));
-          database.mark(partition, standing.crashedTo());
-        });
+    standings.forEach((partition, standing) -> {
+      assigned.put(partition, new Batch.Commit(standing.committable(), standing.checkpoint()));
+      database.mark(partition, standing.crashedTo());
+    });
   }
 
   /**
