@@ -175,6 +175,9 @@
     <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
+    <!-- Long SQL and messages are named constants, also where they are formatted only once. -->
+    <errorprone.options>-Xep:InlineFormatString:OFF</errorprone.options>
+
     <!-- Tiers: untagged tests always; also "ci" with -Pci, and "extended" with -Pci,extended; only "soak" with -Psoak. -->
     <test.groups/>
     <test.excludedGroups>ci,extended,soak</test.excludedGroups>
@@ -1167,7 +1170,7 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:KnownInitializers=org.apache.kafka.common.Configurable.configure,org.apache.kafka.connect.connector.Task.start,org.apache.kafka.connect.connector.Connector.start</arg>
+                      <arg>-Xplugin:ErrorProne ${errorprone.options} -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:KnownInitializers=org.apache.kafka.common.Configurable.configure,org.apache.kafka.connect.connector.Task.start,org.apache.kafka.connect.connector.Connector.start</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -1176,7 +1179,7 @@
                   <configuration>
                     <compilerArgs combine.children="append">
                       <!-- NullAway guards main code; tests pass null on purpose. -->
-                      <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                      <arg>-Xplugin:ErrorProne ${errorprone.options} -Xep:NullAway:OFF</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -1202,7 +1205,7 @@
                     <rules>
                       <dependencyConvergence/>
                       <!-- A library for Java 17 must not need a dependency for a newer Java. -->
-                      <enforceBytecodeVersion>
+                      <enforceBytecodeVersion implementation="org.apache.maven.enforcer.rules.dependency.EnforceBytecodeVersion">
                         <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
                         <ignoredScopes>
                           <ignoredScope>test</ignoredScope>

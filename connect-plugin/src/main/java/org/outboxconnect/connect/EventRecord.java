@@ -42,13 +42,11 @@ final class EventRecord extends SourceRecord {
           return record.topic();
         }
 
-        /**
-         * Predicts the Kafka partition to which the record will go. The prediction decides which
-         * events have to wait while a partition is unavailable. The polling loop finds those events
-         * by their aggregate ID alone, so a prediction is useful only if that ID determines the
-         * partition. The result is therefore empty if the record names its own partition, or if its
-         * key is not the aggregate ID.
-         */
+        // Predicts the Kafka partition to which the record will go. The prediction decides which
+        // events have to wait while a partition is unavailable. The polling loop finds those events
+        // by their aggregate ID alone, so a prediction is useful only if that ID determines the
+        // partition. The result is therefore empty if the record names its own partition, or if its
+        // key is not the aggregate ID.
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {
           String aggregateId = receiptOf(record).event().aggregateId();

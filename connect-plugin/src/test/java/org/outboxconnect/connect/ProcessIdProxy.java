@@ -36,7 +36,7 @@ final class ProcessIdProxy implements AutoCloseable {
 
   /** Each job ends with an IOException when its socket closes. */
   private void start(Callable<Long> job) {
-    var unused = threads.submit(job);
+    var _ = threads.submit(job);
   }
 
   private static long forwardRequests(Socket client, Socket server) throws IOException {

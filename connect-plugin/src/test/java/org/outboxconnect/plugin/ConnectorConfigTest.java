@@ -118,7 +118,7 @@ class ConnectorConfigTest {
     // what reads messages stands before it and makes rows of them
     List<String> steps = List.of(config.get("transforms").replace("message,", "").split(","));
 
-    assertThat(config.get("transforms." + steps.get(steps.size() - 1) + ".type"))
+    assertThat(config.get("transforms." + steps.getLast() + ".type"))
         .isEqualTo("io.debezium.transforms.outbox.EventRouter");
     assertThat(config)
         .containsEntry("transforms." + steps.get(0) + ".type", "org.outboxconnect.smt.OutboxGuard")

@@ -93,7 +93,7 @@ final class Stretch {
     if (real == null) {
       return null;
     }
-    Moment now = looks.get(looks.size() - 1);
+    Moment now = looks.getLast();
     return Duration.between(at(now.nanos() - real.toNanos()), now.at());
   }
 

@@ -119,7 +119,7 @@ final class MemoryPendingStore implements PendingStore {
             .filter(this::isWaiting)
             .map(event -> new Row(keyOf(event), event.aggregateId()))
             .toList(),
-        examined.size() < store.pageRows ? until : examined.get(examined.size() - 1).number());
+        examined.size() < store.pageRows ? until : examined.getLast().number());
   }
 
   private boolean isWaiting(Event event) {

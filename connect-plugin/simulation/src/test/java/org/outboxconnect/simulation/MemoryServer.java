@@ -209,7 +209,7 @@ final class MemoryServer {
   }
 
   private Commit lastCommit() {
-    return commits.get(commits.size() - 1);
+    return commits.getLast();
   }
 
   long endOfWal() {

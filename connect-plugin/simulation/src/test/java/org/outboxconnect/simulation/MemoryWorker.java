@@ -186,7 +186,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private ExecutorService newThread() {
     threads.removeIf(SteppedThread::isShutdown);
     threads.add(new SteppedThread());
-    return threads.get(threads.size() - 1);
+    return threads.getLast();
   }
 
   private void run(TaskCall work) {

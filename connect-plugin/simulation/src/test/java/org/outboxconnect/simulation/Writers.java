@@ -123,7 +123,7 @@ final class Writers {
   }
 
   void commitValidEvent(String type) {
-    var unused = commit(type, "new" + (lastNumber + 1), Event.Payload.VALID);
+    var _ = commit(type, "new" + (lastNumber + 1), Event.Payload.VALID);
   }
 
   /** Commits one event in a transaction of its own. */

@@ -138,6 +138,7 @@ class PgBouncerIT {
   }
 
   /** Keeps as many transactions open as there are server connections, and rotates. */
+  @SuppressWarnings("ReferenceEquality") // Identifies one client.
   private int interleave(List<Connection> clients, int round) throws SQLException {
     int serverOfFirst = 0;
     List<Connection> open = new ArrayList<>();

@@ -99,7 +99,7 @@ final class ChainRules {
       String key =
           settings.keySet().stream()
               .filter(error::contains)
-              .min(Comparator.comparing(error::indexOf))
+              .min(Comparator.comparingInt(error::indexOf))
               .orElse("type");
       setup.rejected(
           error.startsWith("Unknown") ? "transform-key-unknown" : "transform-value",
@@ -195,6 +195,7 @@ final class ChainRules {
    * Whether the predicate is a {@code TopicNameMatches} whose pattern cannot match any topic that
    * starts with the connector's {@code topic.prefix}. Such a predicate never selects an event.
    */
+  @SuppressWarnings("JdkObsolete") // Only hitEnd tells whether a longer text could match.
   private static boolean missesPrefix(Setup setup, Plugin predicate) {
     String pattern = setup.value(predicate.key("pattern"));
     String prefix = setup.value("topic.prefix");

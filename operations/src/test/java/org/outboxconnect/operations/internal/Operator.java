@@ -103,7 +103,7 @@ public record Operator(Installation shop) {
   /** Pastes the last command of a finding's fix, and waits until the finding is gone. */
   public void follow(String rule) throws Exception {
     List<String> commands = commands(finding(rule).orElseThrow().get("fix").asText());
-    paste(commands.get(commands.size() - 1)).exits(0);
+    paste(commands.getLast()).exits(0);
     Wait.require("the end of " + rule, Installation.DEADLINE, () -> finding(rule).isEmpty());
   }
 }

@@ -42,25 +42,25 @@ final class FlatRecord {
     if (value == null) {
       return;
     }
-    if (value instanceof Reading.Known<?> known) {
-      flat.put(path, KNOWN);
-      write(flat, path + ".", known.found());
-    } else if (value instanceof Reading.Unknown<?> unknown) {
-      flat.put(path, unknown.reason().name());
-    } else if (value instanceof Lsn position) {
-      flat.put(path, Long.toString(position.bytes()));
-    } else if (value instanceof Record) {
-      for (RecordComponent component : value.getClass().getRecordComponents()) {
-        write(flat, join(path, component.getName()), get(component, value));
+    switch (value) {
+      case Reading.Known<?> known -> {
+        flat.put(path, KNOWN);
+        write(flat, path + ".", known.found());
       }
-    } else if (value instanceof Map<?, ?> map) {
-      writeAll(flat, path, new TreeMap<>(map));
-    } else if (value instanceof List<?> list) {
-      Map<Object, Object> byIndex = new TreeMap<>();
-      list.forEach(each -> byIndex.put(byIndex.size(), each));
-      writeAll(flat, path, byIndex);
-    } else {
-      flat.put(path, text(value));
+      case Reading.Unknown<?> unknown -> flat.put(path, unknown.reason().name());
+      case Lsn position -> flat.put(path, Long.toString(position.bytes()));
+      case Record _ -> {
+        for (RecordComponent component : value.getClass().getRecordComponents()) {
+          write(flat, join(path, component.getName()), get(component, value));
+        }
+      }
+      case Map<?, ?> map -> writeAll(flat, path, new TreeMap<>(map));
+      case List<?> list -> {
+        Map<Object, Object> byIndex = new TreeMap<>();
+        list.forEach(each -> byIndex.put(byIndex.size(), each));
+        writeAll(flat, path, byIndex);
+      }
+      default -> flat.put(path, text(value));
     }
   }
 

@@ -21,12 +21,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("extended")
 class ConversionIT {
 
-  private enum Slots {
+  enum Slots {
     WORKING,
     LOST
   }
 
-  private enum Run {
+  enum Run {
     ONCE,
     KILLED_AT_EACH_STEP
   }

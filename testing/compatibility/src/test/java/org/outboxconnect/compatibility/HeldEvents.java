@@ -13,26 +13,28 @@ final class HeldEvents {
   private HeldEvents() {}
 
   static long count(Store.Location store) throws Exception {
-    if (store.client() instanceof MongoClient mongo) {
-      return mongo
-          .getDatabase(store.name())
-          .getCollection("outbox")
-          .countDocuments(Filters.eq("relay_held", true));
-    } else if (store.client() instanceof DynamoDbClient dynamo) {
-      return dynamo.scanPaginator(scan -> scan.tableName(store.name() + ".outbox")).items().stream()
-          .filter(item -> item.containsKey("pending"))
-          .filter(item -> new BigInteger(item.get("pending").n()).testBit(64))
-          .count();
-    } else if (store.client() instanceof Firestore firestore) {
-      return firestore
-          .collection("outbox")
-          .whereGreaterThanOrEqualTo("pending", 64)
-          .get()
-          .get()
-          .size();
-    }
-    return new Database((DataSource) store.client())
-        .column("SELECT 1 FROM outbox WHERE held = 1 AND published_at IS NULL")
-        .size();
+    return switch (store.client()) {
+      case MongoClient mongo ->
+          mongo
+              .getDatabase(store.name())
+              .getCollection("outbox")
+              .countDocuments(Filters.eq("relay_held", true));
+      case DynamoDbClient dynamo ->
+          dynamo.scanPaginator(scan -> scan.tableName(store.name() + ".outbox")).items().stream()
+              .filter(item -> item.containsKey("pending"))
+              .filter(item -> new BigInteger(item.get("pending").n()).testBit(64))
+              .count();
+      case Firestore firestore ->
+          firestore
+              .collection("outbox")
+              .whereGreaterThanOrEqualTo("pending", 64)
+              .get()
+              .get()
+              .size();
+      default ->
+          new Database((DataSource) store.client())
+              .column("SELECT 1 FROM outbox WHERE held = 1 AND published_at IS NULL")
+              .size();
+    };
   }
 }

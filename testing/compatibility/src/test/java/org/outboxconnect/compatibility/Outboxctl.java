@@ -62,7 +62,7 @@ record Outboxctl(Path jar, Map<String, String> environment) {
     };
     ClassLoader loader =
         LOADERS.computeIfAbsent(
-            jar, unused -> new URLClassLoader(path, ClassLoader.getPlatformClassLoader()));
+            jar, _ -> new URLClassLoader(path, ClassLoader.getPlatformClassLoader()));
     Class.forName(JDBC.class.getName(), true, loader); // registers it with DriverManager
     return loader;
   }

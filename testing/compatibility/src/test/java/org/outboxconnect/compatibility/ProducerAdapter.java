@@ -26,7 +26,7 @@ final class ProducerAdapter implements CurrentTransaction {
     var bytes = new ByteArraySerializer();
     try (var producer = new OutboxProducer<>(Map.of(), bytes, bytes, transaction)) {
       for (ProducerRecord<byte[], byte[]> record : records(topic)) {
-        var unused = producer.send(record); // a failure calls preventCommit
+        var _ = producer.send(record); // a failure calls preventCommit
       }
     }
     transaction.append(

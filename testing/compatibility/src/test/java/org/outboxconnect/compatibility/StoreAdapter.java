@@ -130,27 +130,31 @@ public final class StoreAdapter implements Store {
 
   private static void write(Location store, OutboxEvent event) throws Exception {
     Object client = store.client();
-    if (client instanceof MongoClient mongo) {
-      try (ClientSession session = mongo.startSession()) {
-        session.withTransaction(() -> {
-          MongoOutbox.of(mongo, store.name()).append(session, event);
-          return true;
-        });
-      }
-    } else if (client instanceof DynamoDbClient dynamo) {
-      DynamoDbOutbox.of(dynamo, store.name() + ".outbox").write(NOTHING, List.of(event));
-    } else if (client instanceof Firestore firestore) {
-      firestore
-          .runTransaction(transaction -> {
-            FirestoreOutbox.of(firestore).append(transaction, event);
+    switch (client) {
+      case MongoClient mongo -> {
+        try (ClientSession session = mongo.startSession()) {
+          session.withTransaction(() -> {
+            MongoOutbox.of(mongo, store.name()).append(session, event);
             return true;
-          })
-          .get();
-    } else {
-      try (Connection connection = ((DataSource) client).getConnection()) {
-        connection.setAutoCommit(false);
-        OutboxWriter.builder().mode(OutboxMode.RETAINED).build().append(connection, event);
-        connection.commit();
+          });
+        }
+      }
+      case DynamoDbClient dynamo ->
+          DynamoDbOutbox.of(dynamo, store.name() + ".outbox").write(NOTHING, List.of(event));
+      case Firestore firestore -> {
+        firestore
+            .runTransaction(transaction -> {
+              FirestoreOutbox.of(firestore).append(transaction, event);
+              return true;
+            })
+            .get();
+      }
+      default -> {
+        try (Connection connection = ((DataSource) client).getConnection()) {
+          connection.setAutoCommit(false);
+          OutboxWriter.builder().mode(OutboxMode.RETAINED).build().append(connection, event);
+          connection.commit();
+        }
       }
     }
   }
@@ -162,23 +166,28 @@ public final class StoreAdapter implements Store {
 
   private static InboxOutcome record(Location store, UUID id) throws Exception {
     Object client = store.client();
-    if (client instanceof MongoClient mongo) {
-      try (ClientSession session = mongo.startSession()) {
-        return session.withTransaction(
-            () -> MongoInbox.of(mongo, store.name(), CONSUMER, RETENTION).record(session, id));
+    return switch (client) {
+      case MongoClient mongo -> {
+        try (ClientSession session = mongo.startSession()) {
+          yield session.withTransaction(
+              () -> MongoInbox.of(mongo, store.name(), CONSUMER, RETENTION).record(session, id));
+        }
       }
-    } else if (client instanceof DynamoDbClient dynamo) {
-      return DynamoDbInbox.of(store.name() + ".inbox", CONSUMER, RETENTION)
-          .apply(id, NOTHING, dynamo::transactWriteItems);
-    } else if (client instanceof Firestore firestore) {
-      FirestoreInbox inbox = FirestoreInbox.of(firestore, CONSUMER, RETENTION);
-      return firestore.runTransaction(transaction -> inbox.apply(transaction, id, () -> {})).get();
-    }
-    try (Connection connection = ((DataSource) client).getConnection()) {
-      connection.setAutoCommit(false);
-      InboxOutcome outcome = Inbox.forConsumer(CONSUMER).record(connection, id);
-      connection.commit();
-      return outcome;
-    }
+      case DynamoDbClient dynamo ->
+          DynamoDbInbox.of(store.name() + ".inbox", CONSUMER, RETENTION)
+              .apply(id, NOTHING, dynamo::transactWriteItems);
+      case Firestore firestore -> {
+        FirestoreInbox inbox = FirestoreInbox.of(firestore, CONSUMER, RETENTION);
+        yield firestore.runTransaction(transaction -> inbox.apply(transaction, id, () -> {})).get();
+      }
+      default -> {
+        try (Connection connection = ((DataSource) client).getConnection()) {
+          connection.setAutoCommit(false);
+          InboxOutcome outcome = Inbox.forConsumer(CONSUMER).record(connection, id);
+          connection.commit();
+          yield outcome;
+        }
+      }
+    };
   }
 }

@@ -158,7 +158,7 @@ final class Topics implements AutoCloseable {
         assertThat(id).as("id header of a record in %s", record.topic()).isNotNull();
         UUID eventId = UUID.fromString(text(id.value()));
         firstDeliveries.putIfAbsent(eventId, record);
-        values.computeIfAbsent(eventId, unused -> new HashSet<>()).add(text(record.value()));
+        values.computeIfAbsent(eventId, _ -> new HashSet<>()).add(text(record.value()));
       }
     }
   }

@@ -46,6 +46,7 @@ class DirectReaderIT {
 
   /** The soak tier has the failures that the checks find without the reader. */
   @Nested
+  @SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
   class TaskFailures extends TaskFailuresIT {
     @Test
     @Tag("soak")

@@ -26,7 +26,7 @@ class IdentityIT {
           0, "k" + i % 5, "" + i, i < 5 ? Map.of() : Map.of("id", UUID.randomUUID().toString()));
     }
     scene.flush();
-    try (var unused = scene.start(scene.builder())) {
+    try (var _ = scene.start(scene.builder())) {
       scene.awaitCommitted(15);
     }
     assertThat(scene.effects()).isEmpty();

@@ -234,7 +234,7 @@ class ParallelKeysIT {
         "the redrive",
         () -> {
           sent.add("" + sent.size());
-          send("bad", sent.get(sent.size() - 1));
+          send("bad", sent.getLast());
           return sent.size() > 10 && scene.parked().isEmpty();
         });
 

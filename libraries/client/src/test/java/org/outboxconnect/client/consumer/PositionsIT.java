@@ -117,7 +117,7 @@ class PositionsIT {
       producer.initTransactions();
       producer.beginTransaction();
       for (int record = 1; record < ABORTED; record++) {
-        var unused = producer.send(new ProducerRecord<>(scene.topic(), partition, "k", "aborted"));
+        var _ = producer.send(new ProducerRecord<>(scene.topic(), partition, "k", "aborted"));
       }
       producer.flush();
       producer.abortTransaction();

@@ -101,7 +101,7 @@ final class Scene implements AutoCloseable {
     byte[] keyBytes = key == null ? null : key.getBytes(UTF_8);
     ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, partition, keyBytes, value);
     headers.forEach((header, text) -> record.headers().add(header, text.getBytes(UTF_8)));
-    Future<RecordMetadata> unused = producer.send(record, this::sent);
+    Future<RecordMetadata> _ = producer.send(record, this::sent);
   }
 
   private void sent(RecordMetadata metadata, Exception failure) {

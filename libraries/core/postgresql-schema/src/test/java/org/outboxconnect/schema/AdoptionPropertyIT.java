@@ -180,7 +180,7 @@ class AdoptionPropertyIT {
         expected.forEach((aggregate, numbers) ->
             numbers.removeIf(number ->
                 number < firstAfter
-                    && !number.equals(numbers.get(numbers.size() - 1))
+                    && !number.equals(numbers.getLast())
                     && !delivered.get(aggregate).contains(number)));
       }
       assertThat(delivered).isEqualTo(expected);

@@ -69,7 +69,7 @@ final class MigrationWriter {
     this.sources = sources;
     part = sources.part();
     List<Path> all = MigrationChain.files(sources);
-    boolean exists = all.get(all.size() - 1).toString().endsWith("__" + subject + ".sql");
+    boolean exists = all.getLast().toString().endsWith("__" + subject + ".sql");
     earlier = exists ? all.subList(0, all.size() - 1) : all;
     file = all.get(0).resolveSibling("V%d__%s.sql".formatted(earlier.size() + 1, subject));
   }

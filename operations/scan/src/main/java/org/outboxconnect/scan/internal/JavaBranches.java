@@ -75,14 +75,13 @@ final class JavaBranches {
   }
 
   private static boolean noteJump(Node last, Branch arm) {
-    if (last instanceof ReturnStmt) {
-      arm.jumpsOutOf(Kind.FUNCTION);
-    } else if (last instanceof ThrowStmt) {
-      arm.jumpsOutOf(Kind.TRY);
-    } else if (last instanceof ContinueStmt) {
-      arm.jumpsOutOf(Kind.LOOP);
-    } else {
-      return false;
+    switch (last) {
+      case ReturnStmt _ -> arm.jumpsOutOf(Kind.FUNCTION);
+      case ThrowStmt _ -> arm.jumpsOutOf(Kind.TRY);
+      case ContinueStmt _ -> arm.jumpsOutOf(Kind.LOOP);
+      default -> {
+        return false;
+      }
     }
     return true;
   }

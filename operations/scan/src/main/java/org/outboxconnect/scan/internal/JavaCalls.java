@@ -96,29 +96,31 @@ final class JavaCalls {
    * method call, a method reference or a constructor call.
    */
   @Nullable Call of(Node node, Scope scope, Branch branch) {
-    if (node instanceof MethodCallExpr call) {
-      return call(
-          call.getName(),
-          call.getScope().orElse(null),
-          call.getNameAsString(),
-          scope,
-          branch,
-          arguments(call.getArguments()));
-    } else if (node instanceof MethodReferenceExpr reference) {
-      return call(node, reference.getScope(), reference.getIdentifier(), scope, branch, null);
-    } else if (node instanceof ObjectCreationExpr creation) {
-      String type = nameOf(creation.getType());
-      return new Call(
-          line(creation.getType()),
-          type,
-          type,
-          Apis.CONSTRUCTOR,
-          scope,
-          branch,
-          false,
-          arguments(creation.getArguments()));
-    }
-    return null;
+    return switch (node) {
+      case MethodCallExpr call ->
+          call(
+              call.getName(),
+              call.getScope().orElse(null),
+              call.getNameAsString(),
+              scope,
+              branch,
+              arguments(call.getArguments()));
+      case MethodReferenceExpr reference ->
+          call(node, reference.getScope(), reference.getIdentifier(), scope, branch, null);
+      case ObjectCreationExpr creation -> {
+        String type = nameOf(creation.getType());
+        yield new Call(
+            line(creation.getType()),
+            type,
+            type,
+            Apis.CONSTRUCTOR,
+            scope,
+            branch,
+            false,
+            arguments(creation.getArguments()));
+      }
+      default -> null;
+    };
   }
 
   void addBody(Node callback, int from, int to) {
@@ -185,45 +187,48 @@ final class JavaCalls {
   }
 
   private Argument argument(Expression value, boolean followsVariable) {
-    if (value instanceof NameExpr variable) {
-      String name = variable.getNameAsString();
-      String declared = types.getOrDefault(name, "");
-      Expression initializer = values.get(name);
-      if (initializer != null && followsVariable) {
-        Argument initial = argument(initializer, false);
-        boolean isExact = initializer.isObjectCreationExpr() || Apis.isAnyType(declared);
-        return isExact
-            ? initial
-            : new Argument(declared, null, initial.text(), initial.parameter());
+    return switch (value) {
+      case NameExpr variable -> {
+        String name = variable.getNameAsString();
+        String declared = types.getOrDefault(name, "");
+        Expression initializer = values.get(name);
+        if (initializer != null && followsVariable) {
+          Argument initial = argument(initializer, false);
+          boolean isExact = initializer.isObjectCreationExpr() || Apis.isAnyType(declared);
+          yield isExact
+              ? initial
+              : new Argument(declared, null, initial.text(), initial.parameter());
+        }
+        yield new Argument(
+            declared,
+            null,
+            parameters.contains(name) ? "" : text(value, this::qualified),
+            parameters.indexOf(name));
       }
-      return new Argument(
-          declared,
-          null,
-          parameters.contains(name) ? "" : text(value, this::qualified),
-          parameters.indexOf(name));
-    } else if (value instanceof ObjectCreationExpr creation) {
-      String type = nameOf(creation.getType());
-      Argument topic =
-          type.equals("ProducerRecord") && creation.getArguments().isNonEmpty()
-              ? argument(creation.getArgument(0), followsVariable)
-              : Argument.UNKNOWN;
-      return new Argument(type, null, topic.text(), topic.parameter());
-    } else if (value instanceof MethodCallExpr call) {
-      return new Argument(
-          classOfChain(call),
-          call(
-              call.getName(),
-              call.getScope().orElse(null),
-              call.getNameAsString(),
-              Scope.PLAIN,
-              Branch.root(),
-              null),
-          "",
-          -1);
-    } else if (value instanceof CastExpr cast) {
-      return new Argument(nameOf(cast.getType()), null, "", -1);
-    }
-    return new Argument(value.isThisExpr() ? owner : "", null, text(value, this::qualified), -1);
+      case ObjectCreationExpr creation -> {
+        String type = nameOf(creation.getType());
+        Argument topic =
+            type.equals("ProducerRecord") && creation.getArguments().isNonEmpty()
+                ? argument(creation.getArgument(0), followsVariable)
+                : Argument.UNKNOWN;
+        yield new Argument(type, null, topic.text(), topic.parameter());
+      }
+      case MethodCallExpr call ->
+          new Argument(
+              classOfChain(call),
+              call(
+                  call.getName(),
+                  call.getScope().orElse(null),
+                  call.getNameAsString(),
+                  Scope.PLAIN,
+                  Branch.root(),
+                  null),
+              "",
+              -1);
+      case CastExpr cast -> new Argument(nameOf(cast.getType()), null, "", -1);
+      default ->
+          new Argument(value.isThisExpr() ? owner : "", null, text(value, this::qualified), -1);
+    };
   }
 
   private String qualified(String name) {
@@ -252,22 +257,22 @@ final class JavaCalls {
    * the placeholder.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
-    if (value instanceof StringLiteralExpr literal) {
-      return literal.asString();
-    } else if (value instanceof NameExpr variable) {
-      return "${" + qualified.apply(variable.getNameAsString()) + "}";
-    } else if (value instanceof FieldAccessExpr field) {
-      return "${"
-          + (field.getScope() instanceof NodeWithSimpleName<?> type
-              ? type.getName() + "." + field.getName()
-              : qualified.apply(field.getNameAsString()))
-          + "}";
-    } else if (value instanceof BinaryExpr sum && sum.getOperator() == BinaryExpr.Operator.PLUS) {
-      String left = text(sum.getLeft(), qualified);
-      String right = text(sum.getRight(), qualified);
-      return left.isEmpty() || right.isEmpty() ? "" : left + right;
-    }
-    return "";
+    return switch (value) {
+      case StringLiteralExpr literal -> literal.asString();
+      case NameExpr variable -> "${" + qualified.apply(variable.getNameAsString()) + "}";
+      case FieldAccessExpr field ->
+          "${"
+              + (field.getScope() instanceof NodeWithSimpleName<?> type
+                  ? type.getName() + "." + field.getName()
+                  : qualified.apply(field.getNameAsString()))
+              + "}";
+      case BinaryExpr sum when sum.getOperator() == BinaryExpr.Operator.PLUS -> {
+        String left = text(sum.getLeft(), qualified);
+        String right = text(sum.getRight(), qualified);
+        yield left.isEmpty() || right.isEmpty() ? "" : left + right;
+      }
+      default -> "";
+    };
   }
 
   /**

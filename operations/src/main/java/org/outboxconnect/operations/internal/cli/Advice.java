@@ -78,7 +78,7 @@ final class Advice {
     } catch (IllegalArgumentException | CommandException invalid) {
       // The value of --url or --connect is invalid, so add no options to the suggested command. The
       // running command reports the invalid value itself.
-      return Map.of();
+      return new LinkedHashMap<>();
     }
     options.compute("--schema", (option, old) -> schemaOfRun());
     options.compute("--connector", (option, old) -> root.connector);

@@ -189,7 +189,7 @@ public final class ConnectorOptions {
     }
     checkTopicPattern();
     // Parse --explicit-topics only to validate it. The call throws if the value is invalid.
-    var unused = explicitTopics.topics();
+    var _ = explicitTopics.topics();
     for (String key : settings.keySet()) {
       if (OPTION_OF_KEY.containsKey(key)) {
         throw CommandException.usage("--set cannot change " + key, "use " + OPTION_OF_KEY.get(key));

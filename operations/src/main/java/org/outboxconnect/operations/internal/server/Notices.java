@@ -39,7 +39,7 @@ final class Notices {
   void execute(String sql) throws SQLException {
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     try {
-      var unused = thread.scheduleWithFixedDelay(this::reportProgress, 1, 1, TimeUnit.SECONDS);
+      var _ = thread.scheduleWithFixedDelay(this::reportProgress, 1, 1, TimeUnit.SECONDS);
       statement.execute(sql);
     } finally {
       thread.shutdown();

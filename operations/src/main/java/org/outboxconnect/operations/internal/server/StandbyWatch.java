@@ -46,7 +46,7 @@ public final class StandbyWatch implements AutoCloseable {
   public StandbyWatch(PostgresDatabase database, Consumer<String> warnings) {
     this.database = database;
     this.warnings = warnings;
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(
             this::check, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
   }

@@ -114,7 +114,7 @@ public final class StatusCommand extends Subcommand {
       checkReplays(outboxes, "");
     }
     ExitCode code = print(context, cluster, snapshot, outboxes);
-    var unused = cluster.all(); // Throws if Kafka Connect has not answered.
+    var _ = cluster.all(); // Throws if Kafka Connect has not answered.
     return code;
   }
 

@@ -115,7 +115,7 @@ public final class DeadLettersCommand {
       // Return the last matching record. Two dead letters can have the same position (source topic,
       // partition and offset) if the source topic was recreated. The earlier record then comes from
       // the old topic.
-      return found.get(found.size() - 1);
+      return found.getLast();
     }
   }
 

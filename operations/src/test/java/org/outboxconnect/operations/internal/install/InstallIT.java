@@ -319,7 +319,7 @@ class InstallIT {
     assertThat(json.path("applied").asBoolean()).isTrue();
     List<JsonNode> plan = json.path("plan").valueStream().toList();
     assertThat(json.path("completed")).containsExactlyElementsOf(plan.subList(0, plan.size() - 1));
-    assertThat(json.path("failed_step")).isEqualTo(plan.get(plan.size() - 1));
+    assertThat(json.path("failed_step")).isEqualTo(plan.getLast());
     assertThat(result.err()).contains("%d of %d steps".formatted(plan.size() - 1, plan.size()));
     new Operator(shop).paste(Operator.commands(json.path("error").asText()).get(0));
     shop.rest().awaitRunning(shop.name());

@@ -76,10 +76,10 @@ class DeadLettersIT {
           var record =
               new ProducerRecord<>(db.topic(), "busy", String.valueOf(sent.incrementAndGet()));
           record.headers().add("id", UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
-          var unused = producer.send(record);
+          var _ = producer.send(record);
         };
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-    var unused = thread.scheduleWithFixedDelay(send, 0, 50, TimeUnit.MILLISECONDS);
+    var _ = thread.scheduleWithFixedDelay(send, 0, 50, TimeUnit.MILLISECONDS);
     return () -> {
       try (producer) {
         thread.shutdown();

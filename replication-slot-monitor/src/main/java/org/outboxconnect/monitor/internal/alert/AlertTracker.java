@@ -37,7 +37,7 @@ final class AlertTracker {
                 Collectors.toMap(
                     AlertKey::of, finding -> finding, (worst, other) -> worst, LinkedHashMap::new));
     found.forEach((key, finding) ->
-        alerts.computeIfAbsent(key, unused -> new Alert(finding, pollResult.at(), repeatInterval)));
+        alerts.computeIfAbsent(key, _ -> new Alert(finding, pollResult.at(), repeatInterval)));
     List<AlertMessage> messages = new ArrayList<>();
     alerts.forEach((key, alert) -> {
       Finding seen = found.get(key);

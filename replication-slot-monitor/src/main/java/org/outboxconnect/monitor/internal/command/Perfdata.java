@@ -63,7 +63,7 @@ final class Perfdata {
     Headroom headroom = slot.assessment().headroom();
     boolean limited = headroom != null && headroom.room() != null;
     if (!trend.isEmpty()) {
-      SlotPoint newest = trend.get(trend.size() - 1);
+      SlotPoint newest = trend.getLast();
       String warning = limited ? "" : String.valueOf(thresholds.retainedWarningBytes());
       add("retained", newest.retained(), "B", warning, "");
       add("behind", newest.behind(), "B", "", "");

@@ -53,7 +53,7 @@ class Program {
           };
       monitor.onStatus(listener);
       listener.accept(monitor.board().get());
-      boolean unused =
+      boolean _ =
           ready.await(config.pollInterval().plus(POLL_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
       return report.print(monitor.board());
     }

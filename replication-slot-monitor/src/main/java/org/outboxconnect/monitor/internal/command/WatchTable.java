@@ -82,7 +82,7 @@ final class WatchTable {
   private static Line line(SlotStatus slot) {
     Judgement judgement = slot.assessment().judgement();
     List<SlotPoint> trend = slot.trend();
-    SlotPoint newest = trend.isEmpty() ? null : trend.get(trend.size() - 1);
+    SlotPoint newest = trend.isEmpty() ? null : trend.getLast();
     return new Line(
         List.of(
             slot.server(),

@@ -297,7 +297,7 @@ final class ClusterWatch implements AutoCloseable {
   void restartIfDue(ConnectSample sample, Optional<String> objection) {
     TaskRestarter enabled = restarter;
     if (enabled != null) {
-      Future<?> unused = submit(() -> enabled.consider(sample, objection, clock.instant()));
+      Future<?> _ = submit(() -> enabled.consider(sample, objection, clock.instant()));
     }
   }
 

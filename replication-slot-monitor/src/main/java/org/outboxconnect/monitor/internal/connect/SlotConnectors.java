@@ -43,7 +43,7 @@ public final class SlotConnectors {
   /** Starts polling the connectors, without waiting. */
   public void ask() {
     for (ClusterWatch cluster : clusters) {
-      Future<?> unused = cluster.poll(server);
+      Future<?> _ = cluster.poll(server);
     }
   }
 

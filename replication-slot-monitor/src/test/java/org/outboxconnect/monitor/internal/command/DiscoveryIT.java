@@ -456,7 +456,7 @@ class DiscoveryIT {
 
   /** Runs the command of a finding's last action. */
   private static void follow(Finding finding) throws SQLException {
-    sql(finding.actions().get(finding.actions().size() - 1).split("`", -1)[1]);
+    sql(finding.actions().getLast().split("`", -1)[1]);
   }
 
   private static void beat() throws SQLException {

@@ -65,6 +65,7 @@ public final class CapturedRow implements OutboxRow {
    * calls the faster {@code get} first, and calls {@code getWithoutDefault} only if the result is
    * the object that the field's schema holds as its default.
    */
+  @SuppressWarnings("ReferenceEquality") // An equal value can be one that the row really has.
   private @Nullable Object value(Field field) {
     Object value = row.get(field);
     return value != null && value == field.schema().defaultValue()

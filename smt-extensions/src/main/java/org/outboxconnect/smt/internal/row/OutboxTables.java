@@ -86,6 +86,7 @@ public final class OutboxTables {
     return operation.equals("c") || operation.equals("r");
   }
 
+  @SuppressWarnings("ReferenceEquality") // Uses ==, because equals compares every field.
   private Optional<CapturedTable> tableOf(Schema schema) {
     for (Known one : known.entries()) {
       if (one.schema() == schema) {

@@ -148,7 +148,7 @@ final class InboxServers implements AutoCloseable {
           String key = topic.equals(KEYED) ? "key-" + number % KEYS : event.aggregateId();
           var record = record(topic, partitions.apply(number++), key, event);
           bytes += bytesOf(record);
-          var unused = producer.send(record);
+          var _ = producer.send(record);
         }
         producer.flush();
       }

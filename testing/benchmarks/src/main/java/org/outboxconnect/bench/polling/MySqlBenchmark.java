@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,7 +103,7 @@ public final class MySqlBenchmark implements Benchmark {
           (table.equals("outbox") ? RELAY : WITH_HISTORY).key(),
           drain(table, topic -> startRelay(table)));
     }
-    return values;
+    return Collections.unmodifiableMap(values);
   }
 
   private AutoCloseable startRelay(String table) {

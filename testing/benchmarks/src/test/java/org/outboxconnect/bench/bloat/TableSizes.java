@@ -52,7 +52,7 @@ final class TableSizes implements AutoCloseable {
   }
 
   Sample last() {
-    return samples.get(samples.size() - 1);
+    return samples.getLast();
   }
 
   /** The largest total so far. */

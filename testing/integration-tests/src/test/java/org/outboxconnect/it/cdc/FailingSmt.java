@@ -56,7 +56,7 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
     }
     if (habit.equals("shares-a-pool")
         && Thread.currentThread().getName().equals("outbox-diagnosis")) {
-      var unused = outage.resolveSibling("probe-" + System.nanoTime()).toFile().mkdir();
+      var _ = outage.resolveSibling("probe-" + System.nanoTime()).toFile().mkdir();
     }
     R passed = failIfDue(record);
     boolean isEvent = record.value() instanceof String;
@@ -91,7 +91,7 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
 
   private void hangWhileOutageIsFolder() {
     while (Files.isDirectory(outage)) {
-      var unused = outage.resolve("hanging").toFile().mkdir();
+      var _ = outage.resolve("hanging").toFile().mkdir();
       LockSupport.parkNanos(50_000_000);
     }
   }

@@ -61,7 +61,7 @@ final class Comparison implements BeforeAllCallback, AfterAllCallback {
   }
 
   Result lastResult() {
-    return results.get(results.size() - 1);
+    return results.getLast();
   }
 
   private void requireNoWorse(Outcome ours, Outcome debezium, SoftAssertions softly) {

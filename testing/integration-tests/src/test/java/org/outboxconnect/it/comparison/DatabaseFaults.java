@@ -62,7 +62,7 @@ final class DatabaseFaults {
         database.await(VACUUM_WAITS);
         assertThat(Wait.until(Duration.ofSeconds(45), vacuum::isDone)).isFalse();
       }
-      var unused = vacuum.get();
+      var _ = vacuum.get();
     }
 
     private static boolean vacuum(Database database) throws SQLException {

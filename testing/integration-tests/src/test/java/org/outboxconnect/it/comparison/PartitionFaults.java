@@ -30,7 +30,7 @@ final class PartitionFaults {
   private PartitionFaults() {}
 
   /** Stalls the partition of {@link Service#STRUCK}, which only the first broker has. */
-  private abstract static class StalledPartition implements Situation {
+  abstract static class StalledPartition implements Situation {
 
     /** Makes the partitions accept no records while the action runs. */
     abstract void stall(Trial trial, Set<TopicPartition> partitions, Action meanwhile)
@@ -267,7 +267,7 @@ final class PartitionFaults {
       assertThat(trial.deliveredSince(side, Instant.now().minusSeconds(10))).isEmpty();
       List<Service.Commit> passed = trial.deliveredSince(side, stalled);
       assertThat(passed).as("events that have passed the stalled ones").isNotEmpty();
-      Instant last = passed.get(passed.size() - 1).at();
+      Instant last = passed.getLast().at();
       long taken =
           trial.service().commits().stream()
               .filter(commit -> commit.at().isBefore(last) && !side.hasDelivered(commit))

@@ -21,7 +21,7 @@ final class SlotFaults {
   private SlotFaults() {}
 
   /** A situation after which both slots are missing. Our side gets no command. */
-  private interface MissingSlots extends Situation {
+  interface MissingSlots extends Situation {
 
     /** The stored offset does not fit a new slot, so the task fails until it is deleted. */
     @Override

@@ -16,7 +16,7 @@ final class WorkerFaults {
 
   private WorkerFaults() {}
 
-  private abstract static class LostWorker implements Situation {
+  abstract static class LostWorker implements Situation {
 
     final List<ConnectWorker> owners = new ArrayList<>();
 

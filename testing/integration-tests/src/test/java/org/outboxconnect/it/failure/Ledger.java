@@ -108,7 +108,7 @@ public final class Ledger {
   }
 
   synchronized Written last() {
-    return committed.get(committed.size() - 1);
+    return committed.getLast();
   }
 
   synchronized int committedEvents() {

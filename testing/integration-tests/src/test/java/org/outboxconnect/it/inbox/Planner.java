@@ -122,7 +122,7 @@ final class Planner {
     int partition = longest();
     List<Sent> records = partitions.get(partition);
     addGate(partition, random.nextInt(1, Math.max(2, records.size() / 3)), 1);
-    int first = records.indexOf(new Sent(partition, events.get(events.size() - 1)));
+    int first = records.indexOf(new Sent(partition, events.getLast()));
     int earliest = Math.min(records.size(), first + setup.batch() + 1);
     addGate(partition, random.nextInt(earliest, records.size() + 1), 2);
   }

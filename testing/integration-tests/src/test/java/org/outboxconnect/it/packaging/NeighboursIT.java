@@ -163,7 +163,7 @@ class NeighboursIT {
     Map<String, String> records = new TreeMap<>();
     for (String name : NEIGHBOURS) {
       List<String> all = worker.readUntil(name + ".public.customers", note);
-      records.put(name, all.get(all.size() - 1).replace(note, "").replaceAll(VARYING, ""));
+      records.put(name, all.getLast().replace(note, "").replaceAll(VARYING, ""));
     }
     return records;
   }

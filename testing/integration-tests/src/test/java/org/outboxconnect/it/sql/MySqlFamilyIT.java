@@ -233,7 +233,7 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
           .isInstanceOf(SQLException.class)
           .hasMessageNotContaining("secret")
           .hasNoCause();
-      var unused = catchThrowable(connection::commit); // the server may have closed the connection
+      var _ = catchThrowable(connection::commit); // the server may have closed the connection
     }
     assertThat(database.effects()).isEmpty();
   }

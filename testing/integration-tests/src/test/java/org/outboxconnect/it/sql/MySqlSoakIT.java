@@ -187,7 +187,7 @@ class MySqlSoakIT {
                       database.name);
           assertThat(statements).isNotEmpty();
           statements.forEach(statement -> {
-            var unused = catchThrowable(() -> sql.update(statement));
+            var _ = catchThrowable(() -> sql.update(statement));
           });
         }
       }

@@ -8,6 +8,7 @@ import org.outboxconnect.testing.RequiredTool;
 
 @Tag("extended")
 @RequiredTool("moto_server")
+@SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
 class DynamoDbContractIT extends StoreContract {
 
   @Override

@@ -42,6 +42,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 @Tag("extended")
 @SuppressWarnings("try")
 @RequiredTool("moto_server")
+@SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
 class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
 
   private final DynamoDbClient client = DynamoDbTestStore.CLIENT;

@@ -10,6 +10,7 @@ import org.outboxconnect.testing.RequiredTool;
  */
 @Tag("extended")
 @RequiredTool("moto_server")
+@SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
 class DynamoDbOutboxctlIT extends AnyStoreOutboxctlIT<TestStore> {
   DynamoDbOutboxctlIT() {
     super(new DynamoDbTestStore());

@@ -98,14 +98,13 @@ final class DynamoDbTestStore extends TestStore {
   }
 
   private static AttributeValue attribute(Object value) {
-    if (value instanceof Number number) {
-      return fromN(new BigDecimal(number.toString()).toPlainString());
-    } else if (value instanceof Instant time) {
-      return fromN(Long.toString(time.toEpochMilli()));
-    } else if (value instanceof String text) {
-      return fromS(text);
-    }
-    return value == null ? AttributeValue.fromNul(true) : AttributeValue.fromM(Map.of());
+    return switch (value) {
+      case Number number -> fromN(new BigDecimal(number.toString()).toPlainString());
+      case Instant time -> fromN(Long.toString(time.toEpochMilli()));
+      case String text -> fromS(text);
+      case null -> AttributeValue.fromNul(true);
+      default -> AttributeValue.fromM(Map.of());
+    };
   }
 
   @Override

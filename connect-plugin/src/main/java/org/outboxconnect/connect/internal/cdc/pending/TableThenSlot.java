@@ -286,7 +286,7 @@ public final class TableThenSlot implements Records {
     String name = baseline.outbox().plainName();
     List<CdcEvent> events = eventsOf(name, changes).stream().filter(this::isUpToBaseline).toList();
     if (events.isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     // A row is settled before the task forgets it, so the task's own list has to be read first.
     Set<RowKey> sent = Set.copyOf(unsettled.keys(name, Long.MIN_VALUE, baseline.position()));

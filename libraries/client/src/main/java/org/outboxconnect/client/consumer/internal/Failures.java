@@ -74,6 +74,7 @@ public final class Failures {
    * Describes the failure and where it occurred. The location is the topmost frame of the root
    * cause's stack trace that does not belong to one of the {@link #LIBRARIES}.
    */
+  @SuppressWarnings("ReferenceEquality") // Asks whether the root is this very object.
   public static String locate(Throwable failure) {
     Throwable root = Causes.root(failure);
     String cause = root == failure ? "" : ", caused by " + root.getClass().getName();

@@ -23,7 +23,7 @@ final class OpenTelemetrySource implements Supplier<Map<String, String>> {
   public Map<String, String> get() {
     Context context = Context.current();
     if (!Span.fromContext(context).getSpanContext().isValid()) {
-      return Map.of();
+      return new HashMap<>();
     }
     Map<String, String> values = new HashMap<>();
     trace.inject(context, values, Map::put);

@@ -150,7 +150,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   private static List<Integer> orderOfLeaving(List<String> members) {
     // Math.max gives the same rank to all members that are not longer than LONG_MEMBER.
     Comparator<Integer> longestFirst =
-        Comparator.comparing(place -> -Math.max(members.get(place).length(), LONG_MEMBER));
+        Comparator.comparingInt(place -> -Math.max(members.get(place).length(), LONG_MEMBER));
     return IntStream.range(0, members.size())
         .boxed()
         .sorted(longestFirst.thenComparing(Comparator.reverseOrder()))

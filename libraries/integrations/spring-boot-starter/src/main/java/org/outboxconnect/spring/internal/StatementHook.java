@@ -112,6 +112,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // Calling equals on the proxy would recurse.
   public @Nullable Object invoke(
       Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     String name = method.getName();

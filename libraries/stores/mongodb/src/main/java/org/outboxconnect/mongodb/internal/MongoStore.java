@@ -53,7 +53,7 @@ public final class MongoStore implements DocumentDatabase {
       if (e.getErrorCode() != NOT_SUPPORTED_ON_VIEW) {
         throw e;
       }
-      return Set.of();
+      return new HashSet<>();
     }
   }
 

@@ -46,7 +46,7 @@ record Trend(List<Point> points, @Nullable Double limit) {
             .filter(i -> (last - i) % (last / MAX_POINTS + 1) == 0)
             .mapToObj(i -> point(known.get(i), known.get(last)))
             .toList();
-    return new Trend(points, limit(slot, points.get(points.size() - 1).bytes()));
+    return new Trend(points, limit(slot, points.getLast().bytes()));
   }
 
   private static Point point(SlotPoint point, SlotPoint last) {
@@ -70,7 +70,7 @@ record Trend(List<Point> points, @Nullable Double limit) {
   }
 
   Point last() {
-    return points.get(points.size() - 1);
+    return points.getLast();
   }
 
   /**

@@ -166,7 +166,7 @@ class IdempotentIT {
             record("readings", "c", "bad"),
             record("readings", "d", "3"))
         .forEach(record -> {
-          var unused = producer.send(record);
+          var _ = producer.send(record);
         });
     producer.flush();
 

@@ -85,7 +85,7 @@ final class Offsets {
   Set<TopicPartition> recreated() {
     Map<String, TopicIdentity> current = identities.poll();
     if (current.isEmpty()) {
-      return Set.of();
+      return new HashSet<>();
     }
     Set<TopicPartition> recreated = new HashSet<>();
     cursors.forEach(this::noteEpoch);

@@ -80,7 +80,7 @@ final class TopicIdentities implements AutoCloseable {
   /** Returns the first offset of each partition whose leader answers in time. */
   Map<TopicPartition, Long> logStarts(Set<TopicPartition> partitions) {
     if (partitions.isEmpty()) {
-      return Map.of();
+      return new HashMap<>();
     }
     Map<TopicPartition, OffsetSpec> request = new HashMap<>();
     partitions.forEach(partition -> request.put(partition, OffsetSpec.earliest()));

@@ -102,7 +102,7 @@ final class KafkaFacts {
     try {
       found = answer(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
     } catch (GroupIdNotFoundException unknown) {
-      return Map.of();
+      return new HashMap<>();
     }
     Map<TopicPartition, Long> committed = new HashMap<>();
     found.forEach((partition, offset) -> {

@@ -78,7 +78,7 @@ final class NonSlotWalRules {
             .filter(slot -> slot.sample() != null)
             .min(
                 Comparator.comparing((SlotAssessment slot) -> !slot.expected())
-                    .thenComparing(slot -> keptFrom(slot.sample())));
+                    .thenComparingLong(slot -> keptFrom(slot.sample())));
     return slots.stream()
         .map(slot -> slot.equals(blamed.orElse(null)) ? slot.with(judgement) : slot)
         .toList();

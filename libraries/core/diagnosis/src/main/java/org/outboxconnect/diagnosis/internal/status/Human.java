@@ -76,6 +76,7 @@ public final class Human {
     return count == 1 ? "1 " + noun : "%s %ss".formatted(count(count), noun);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // That annotation would be a new dependency.
   private static String text(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

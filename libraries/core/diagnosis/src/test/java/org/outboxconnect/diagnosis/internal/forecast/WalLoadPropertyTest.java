@@ -38,8 +38,10 @@ class WalLoadPropertyTest {
   private static double simulated(long[] day, long room) {
     long left = room * 60;
     long second = 0;
-    boolean writes = LongStream.of(day).sum() > 0;
-    while (writes) {
+    if (LongStream.of(day).sum() == 0) {
+      return Double.POSITIVE_INFINITY;
+    }
+    while (true) {
       long written = day[(int) (second / 60 % DAY)];
       if (written >= left) {
         return second + left / (double) written;
@@ -47,6 +49,5 @@ class WalLoadPropertyTest {
       left -= written;
       second++;
     }
-    return Double.POSITIVE_INFINITY;
   }
 }

@@ -29,6 +29,10 @@ class PaceVerdictsTest {
 
   @Test
   void should_tell_of_a_giant_transaction_after_a_minute_and_warn_after_fifteen() {
+    assertVerdictsOnGiantTransaction();
+  }
+
+  private void assertVerdictsOnGiantTransaction() {
     Consumer<Look> spilling =
         look -> {
           look.write(8 * MB).reply();
@@ -43,7 +47,7 @@ class PaceVerdictsTest {
   @Test
   void should_not_count_the_quiet_time_before_a_giant_transaction() {
     scene.run(Duration.ofMinutes(30), Look::reply);
-    should_tell_of_a_giant_transaction_after_a_minute_and_warn_after_fifteen();
+    assertVerdictsOnGiantTransaction();
   }
 
   @Test

@@ -84,7 +84,7 @@ class JsonReaderTest {
     List<String> members = new ArrayList<>();
     try {
       JsonReader.members(text, (name, value) -> members.add(name + "=" + value));
-      return members;
+      return List.copyOf(members);
     } catch (JsonSyntaxException invalid) {
       return List.of("invalid");
     }

@@ -48,6 +48,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     public @Nullable Object invoke(
         Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
       Object first = arguments == null ? null : arguments[0];

@@ -204,7 +204,7 @@ class IdempotentFaultsIT {
         for (int partition : List.of(i % PARTITIONS, (i + 1) % PARTITIONS)) {
           var record = new ProducerRecord<>(topic, partition, "key", INPUTS.get(i));
           record.headers().add("eventId", id);
-          var unused = producer.send(record);
+          var _ = producer.send(record);
         }
       }
     }

@@ -88,7 +88,7 @@ final class Service implements AutoCloseable {
       record
           .headers()
           .add("eventId", UUID.nameUUIDFromBytes(value.getBytes(UTF_8)).toString().getBytes(UTF_8));
-      var unused = producer.send(record);
+      var _ = producer.send(record);
     }
     producer.flush();
   }

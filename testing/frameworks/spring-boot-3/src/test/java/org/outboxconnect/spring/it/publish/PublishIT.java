@@ -168,7 +168,7 @@ class PublishIT {
                 () ->
                     IntStream.rangeClosed(1, orders)
                         .forEach(id ->
-                            transactions.executeWithoutResult(unused -> {
+                            transactions.executeWithoutResult(_ -> {
                               purchases.save(new Purchase(String.valueOf(id), status));
                               meet(together);
                               outbox.publish(new StatusChanged(String.valueOf(id), status));

@@ -204,7 +204,7 @@ class DefaultSendsIT {
             new StringSerializer(),
             new StringSerializer(),
             app.getBean(CurrentTransaction.class))) {
-      var unused = producer.send(new ProducerRecord<>(TOPIC, "key", "producer"));
+      var _ = producer.send(new ProducerRecord<>(TOPIC, "key", "producer"));
     }
 
     assertThat(await(8))
@@ -287,7 +287,7 @@ class DefaultSendsIT {
   }
 
   private static void send(String value) {
-    var unused = template.send(TOPIC, "key", value);
+    var _ = template.send(TOPIC, "key", value);
   }
 
   private static void sendAfterCompletion(String value) {

@@ -43,7 +43,7 @@ final class TracedService {
 
     @Transactional
     public void send() {
-      var unused = kafka.send(name + "-listed", "o-42", "placed");
+      var _ = kafka.send(name + "-listed", "o-42", "placed");
     }
 
     @InboxEventListener(consumer = "${test.name}", topics = "${test.name}.events")

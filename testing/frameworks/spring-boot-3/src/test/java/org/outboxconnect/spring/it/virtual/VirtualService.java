@@ -50,7 +50,7 @@ class VirtualService {
     @Transactional
     public void place(String order) {
       outbox.publish(OutboxEvent.of(name, order, "OrderPlaced", "{}"));
-      var unused = kafka.send(name + "-listed", order, order);
+      var _ = kafka.send(name + "-listed", order, order);
       note("place", order);
     }
 

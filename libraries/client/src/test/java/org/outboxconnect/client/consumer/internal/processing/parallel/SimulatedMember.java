@@ -343,7 +343,7 @@ final class SimulatedMember {
     beginLookup();
     Standing standing = open.standings().get(partition);
     long first = records.get(0).offset();
-    long end = records.get(records.size() - 1).offset() + 1;
+    long end = records.getLast().offset() + 1;
     Range row = database.progress(partition);
     boolean isInterrupted = standing == null && row.first() < row.end() && first < row.end();
     if (standing == null && !isInterrupted) {
