@@ -11,7 +11,7 @@ final class Secrets {
   private static final Pattern WORDS =
       Pattern.compile(
           "password|passphrase|secret|token|credential|jaas|api.?key|private.?key|keystore\\.key"
-              + "|auth\\.user\\.info|connection.?string");
+              + "|auth\\.user\\.info|connection.?string|http\\.authorization");
 
   /**
    * Matches keys that do not hold a secret although their names contain a word such as "token".
