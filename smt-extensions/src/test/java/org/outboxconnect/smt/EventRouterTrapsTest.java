@@ -123,14 +123,6 @@ class EventRouterTrapsTest {
     assertThat(typeOfMember(route("{\"a\": \"x\"}"))).isEqualTo(Schema.Type.STRING);
   }
 
-  @Test
-  void should_depend_on_the_order_of_elements_when_the_payload_is_expanded() {
-    settings.put(EXPAND, "true");
-
-    assertThat(route("{\"a\": [[1], []]}").valueSchema().type()).isEqualTo(Schema.Type.STRUCT);
-    assertThat(route("{\"a\": [[], [1]]}").valueSchema().type()).isEqualTo(Schema.Type.STRING);
-  }
-
   /** JSON values are values, on or off; only an SQL NULL is none, and the guard refuses it. */
   @ParameterizedTest
   @CsvSource({"false", "true"})

@@ -42,7 +42,6 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 @Tag("extended")
 @SuppressWarnings("try")
 @RequiredTool("moto_server")
-@SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
 class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
 
   private final DynamoDbClient client = DynamoDbTestStore.CLIENT;
@@ -55,6 +54,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
   @Test
   @Tag("soak")
   @Override
+  @SuppressWarnings("JUnitMethodInvoked") // An override only moves a test to another tier.
   void should_keep_order_in_a_backlog_of_several_pages_and_batches() {
     super.should_keep_order_in_a_backlog_of_several_pages_and_batches();
   }
