@@ -23,7 +23,8 @@ public final class OutboxCdcSource extends SlotConnector {
       value that would drop or alter events. It also rejects `errors.tolerance=all`, \
       `producer.override.acks` other than `all`, Debezium's column filters and masks, and a chain \
       that routes no event. `guardrail.*`, `heartbeat.action.query`, `errors.max.retries` and \
-      `message.prefix.*` have no effect, because the connector relays no logical decoding messages.
+      `message.prefix.*` have no effect, because the connector relays no logical decoding messages. \
+      It also ignores `database.shutdown.drain.timeout.ms`, because it confirms the slot itself.
 
       **Tables.** The publication decides what is relayed. An outbox that joins it needs no \
       connector change. Changes of tables that lack the event columns are ignored.

@@ -101,7 +101,7 @@ final class DebeziumRules {
       setup.error(
           "publication-autocreate",
           key,
-          "with skipped.operations, Debezium 3.6 and 3.7 retry an invalid ALTER PUBLICATION indefinitely",
+          "with skipped.operations, Debezium 3.6 to 3.8 retry an invalid ALTER PUBLICATION indefinitely",
           "set it to disabled");
     } else if (setup.is("plugin.name", "pgoutput")
         && setup.is(key, setup.usesOurSchema() ? "all_tables|filtered|no_tables" : "all_tables")) {

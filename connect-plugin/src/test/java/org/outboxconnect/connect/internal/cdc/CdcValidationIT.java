@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.connect.OutboxCdcSource;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 @Tag("ci")
 class CdcValidationIT {
@@ -144,6 +145,13 @@ class CdcValidationIT {
                 "heartbeat.action.query", "SELECT 1",
                 "errors.tolerance", "none"))
         .isEmpty();
+  }
+
+  @Test
+  void should_keep_debezium_from_confirming_the_slot_by_itself_at_a_shutdown() {
+    String key = "database.shutdown.drain.timeout.ms";
+
+    assertThat(new CdcConfig(database.settings(key, "60000")).forDebezium()).doesNotContainKey(key);
   }
 
   private static Map<String, String> errors(String... overrides) {

@@ -11,7 +11,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.stack.process.Wait;
 
 /** A task fails where retrying cannot help, and only there. */
@@ -106,21 +110,44 @@ class TaskFailuresIT {
   void should_replace_an_invalidated_slot() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
       database.write("outbox_write", 1, 3);
-      database.server().set("max_slot_wal_keep_size", "1MB");
-      Wait.require(
-          "the slot to be invalidated",
-          DrivenCdcTask.TIMEOUT,
-          () -> {
-            database.run("CREATE TABLE t (); DROP TABLE t", "SELECT pg_switch_wal()", "CHECKPOINT");
-            return database.has("SELECT 1 FROM pg_replication_slots WHERE wal_status = 'lost'");
-          });
-      database.server().set("max_slot_wal_keep_size", "-1");
+      invalidateSlot(database);
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         database.awaitStreaming(task);
         assertThat(task.payloads).containsExactly(1, 2, 3);
       }
     }
+  }
+
+  @Test
+  void should_reconnect_when_the_slot_is_invalidated_between_its_check_and_debeziums_start()
+      throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      DrivenCdcTask context = new DrivenCdcTask(database.settings());
+      context.close();
+      invalidateSlot(database);
+      CdcConfig config = new CdcConfig(database.settings());
+
+      try (CdcConnection connection = CdcConnection.open(config)) {
+        assertThatThrownBy(() ->
+                DebeziumStream.start(
+                    config, true, context, connection, new Position.Origin("source", "session", 0)))
+            .hasStackTraceContaining("has been invalidated")
+            .matches(Failures::isTransient, "is transient");
+      }
+    }
+  }
+
+  private static void invalidateSlot(CdcDatabase database) throws Exception {
+    database.server().set("max_slot_wal_keep_size", "1MB");
+    Wait.require(
+        "the slot to be invalidated",
+        DrivenCdcTask.TIMEOUT,
+        () -> {
+          database.run("CREATE TABLE t (); DROP TABLE t", "SELECT pg_switch_wal()", "CHECKPOINT");
+          return database.has("SELECT 1 FROM pg_replication_slots WHERE wal_status = 'lost'");
+        });
+    database.server().set("max_slot_wal_keep_size", "-1");
   }
 
   @Test

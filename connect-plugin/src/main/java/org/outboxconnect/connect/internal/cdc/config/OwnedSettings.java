@@ -52,7 +52,9 @@ public final class OwnedSettings {
       Pattern.compile(
           "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"
               + "|message\\.prefix\\.(in|ex)clude\\.list|offset\\.mismatch\\.strategy|flush\\.lsn\\.source"
-              + "|errors\\.max\\.retries");
+              + "|errors\\.max\\.retries"
+              // With this key, Debezium confirms the slot beyond the rows that are settled.
+              + "|database\\.shutdown\\.drain\\.timeout\\.ms");
   private static final Pattern ALTERS_COLUMNS =
       Pattern.compile("column\\.((in|ex)clude\\.list|mask\\..*|truncate\\..*)");
 

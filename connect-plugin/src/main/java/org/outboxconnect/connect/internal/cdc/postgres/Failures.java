@@ -29,7 +29,16 @@ public final class Failures {
         .map(Jdbc::isTransient)
         .orElseGet(() ->
             Causes.of(failure)
-                .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
+                .anyMatch(e ->
+                    e instanceof IOException || e instanceof RetriableException || isLostSlot(e)));
+  }
+
+  /**
+   * Whether Debezium has found the slot invalidated, which it reports without the server's error.
+   * The checks of the next session deal with such a slot.
+   */
+  private static boolean isLostSlot(Throwable failure) {
+    return String.valueOf(failure.getMessage()).contains("has been invalidated by PostgreSQL");
   }
 
   /**
