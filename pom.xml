@@ -145,7 +145,7 @@
     <jooq.version>3.21.10</jooq.version>
     <spring-modulith.version>1.4.13</spring-modulith.version>
     <db-scheduler.version>16.12.0</db-scheduler.version>
-    <quarkus.version>3.37.1</quarkus.version>
+    <quarkus.version>3.33.2</quarkus.version>
     <!-- Only to check our Kubernetes resources. -->
     <strimzi.version>1.2.0</strimzi.version>
     <!-- Only to read our records in tests. -->

@@ -17,9 +17,9 @@
     <test.forks>1</test.forks>
     <!-- Quarkus chooses the dependencies here. -->
     <enforcer.skip>true</enforcer.skip>
-    <hibernate.version>7.4.3.Final</hibernate.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <kafka.version>4.2.1</kafka.version>
+    <hibernate.version>7.2.14.Final</hibernate.version>
+    <slf4j.version>2.0.17</slf4j.version>
+    <kafka.version>4.1.2</kafka.version>
   </properties>
 
   <dependencyManagement>
