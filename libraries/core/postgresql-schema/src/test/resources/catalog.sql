@@ -1,5 +1,6 @@
 -- Everything about the objects of the current schema, one fact per row. It omits only what must differ:
 --   * OIDs, the positions of dropped columns, and the order of grants;
+--   * the option pg_attver, in which PostgreSQL keeps a column's version;
 --   * NOT VALID, with which a migration adds a constraint to a table that has had rows;
 --   * outbox_registry.relay_since, which is the time of the installation.
 WITH home AS (SELECT * FROM pg_namespace WHERE nspname = current_schema()),
@@ -16,7 +17,8 @@ SELECT concat_ws(' ', 'relation', relname, relkind, relowner::regrole, relpersis
 FROM relations
 UNION ALL
 SELECT concat_ws(' ', 'column', relname, place, attname, format_type(atttypid, atttypmod), attcollation::regcollation, attnotnull,
-  attidentity, attgenerated, attstorage, attcompression, attstattarget, attoptions, pg_get_expr(adbin, adrelid),
+  attidentity, attgenerated, attstorage, attcompression, attstattarget,
+  ARRAY(SELECT option FROM unnest(attoptions) AS option WHERE NOT starts_with(option, 'pg_attver=')), pg_get_expr(adbin, adrelid),
   pg_get_serial_sequence(attrelid::regclass::text, attname), col_description(attrelid, attnum))
 FROM columns LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
 UNION ALL
