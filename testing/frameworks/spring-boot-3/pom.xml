@@ -22,6 +22,9 @@
     <!-- Spring Boot chooses the dependencies here. -->
     <enforcer.skip>true</enforcer.skip>
 
+    <!-- The line that works with the Jackson annotations of Spring Boot 3.5. -->
+    <jackson3.version>3.1.10</jackson3.version>
+
     <!-- The parent manages these directly, which overrides an imported BOM. Keep them equal to Spring Boot's. -->
     <flyway.version>11.7.2</flyway.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
