@@ -26,5 +26,5 @@ fi
 prepare
 # Figures of two states of the code must not meet in one results file.
 state=$(git -C "$root" describe --always --dirty 2>/dev/null || echo unknown)
-exec "$java" -Doutbox.root="$root" -Doutbox.state="$state" \
+exec "$java" -Doutbox.root="$root" -Doutbox.state="$state" --enable-native-access=ALL-UNNAMED \
   -cp "$class_path" org.outboxconnect.bench.BenchCommand "$@"

@@ -86,10 +86,11 @@ prepare() {
 }
 
 # Usage: run_demo [JVM OPTIONS...] MAIN-CLASS [ARGUMENTS...]. Signals and the exit code are the demo's own.
-# It is short-lived, so a compiler that starts fast beats one that optimises well.
+# It is short-lived, so a compiler that starts fast beats one that optimises well. The last two options
+# silence the JVM's warnings about SQLite's driver and Protobuf.
 run_demo() {
   local terminal=false
   [ ! -t 2 ] || terminal=true
   exec "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Doutbox.root="$root" -Doutbox.demo.terminal=$terminal \
-    -cp "$class_path" "$@"
+    --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -cp "$class_path" "$@"
 }

@@ -49,6 +49,7 @@ esac
 # This command ends before the optimizing compiler pays off, and is often run beside a busy relay.
 [ "${1:-}" != status ] || JAVA_OPTS="-XX:TieredStopAtLevel=1 ${JAVA_OPTS:-}"
 
+# The first option silences the JVM's warning about Protobuf, which Firestore's client uses.
 set -f # JAVA_OPTS is split into words, but * stays as it is.
 # shellcheck disable=SC2086
-exec "$java" ${JAVA_OPTS:-} -jar "$jar" "$@"
+exec "$java" --sun-misc-unsafe-memory-access=allow ${JAVA_OPTS:-} -jar "$jar" "$@"

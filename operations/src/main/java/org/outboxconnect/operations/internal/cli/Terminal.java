@@ -24,10 +24,7 @@ public record Terminal(
     Clock clock) {
 
   /** Returns the streams, environment variables and clock of this process. */
-  // The output counts as interactive if System.console() is not null. On JDK 22 to 24, that method
-  // never returns null, which the suppressed warning points out. On those versions, even redirected
-  // output therefore gets progress bars.
-  @SuppressWarnings("SystemConsoleNull")
+  @SuppressWarnings("SystemConsoleNull") // Without a terminal, there is no console.
   public static Terminal system() {
     return new Terminal(
         new BufferedReader(new InputStreamReader(System.in, UTF_8)),

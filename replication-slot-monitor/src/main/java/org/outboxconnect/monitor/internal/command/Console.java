@@ -1,7 +1,6 @@
 package org.outboxconnect.monitor.internal.command;
 
 import java.io.PrintStream;
-import java.lang.reflect.Method;
 import java.util.Map;
 
 /**
@@ -28,24 +27,8 @@ record Console(
     return terminal && !refused && !"dumb".equals(environment.get("TERM"));
   }
 
-  /**
-   * Whether the program runs in a terminal. From Java 22, {@code System.console()} can return a
-   * console even without a terminal, so this method calls the console's {@code isTerminal}.
-   */
-  @SuppressWarnings(
-      "SystemConsoleNull") // Before Java 22, the console is null if there is no terminal.
+  @SuppressWarnings("SystemConsoleNull") // Without a terminal, there is no console.
   private static boolean isTerminal() {
-    java.io.Console console = System.console();
-    if (console == null) {
-      return false;
-    }
-    try {
-      Method question = java.io.Console.class.getMethod("isTerminal");
-      return Boolean.TRUE.equals(question.invoke(console));
-    } catch (NoSuchMethodException before22) {
-      return true;
-    } catch (ReflectiveOperationException unexpected) {
-      return false;
-    }
+    return System.console() != null;
   }
 }

@@ -225,7 +225,7 @@ public final class SqlDatabaseServer implements AutoCloseable {
   public String jdbcUrl(String database, int through) {
     return switch (product) {
       case MYSQL -> "jdbc:mysql://%s:%d/%s".formatted(HOST, through, database);
-      case MARIADB -> "jdbc:mariadb://%s:%d/%s".formatted(HOST, through, database);
+      case MARIADB -> "jdbc:mariadb://%s:%d/%s?sslMode=disable".formatted(HOST, through, database);
       case H2 ->
           "jdbc:h2:tcp://%s:%d/%s;DB_CLOSE_DELAY=-1;WRITE_DELAY=0"
               .formatted(HOST, through, database);

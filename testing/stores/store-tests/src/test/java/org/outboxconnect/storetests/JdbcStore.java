@@ -29,7 +29,8 @@ record JdbcStore(String url, String partitionColumn) implements OperatedStore {
     server.createDatabase(name);
     String login =
         switch (product) {
-          case MYSQL, MARIADB -> "?user=%s&password=%s";
+          case MYSQL -> "?user=%s&password=%s";
+          case MARIADB -> "&user=%s&password=%s";
           case H2 -> ";user=%s;password=%s";
           case SQLITE -> "";
         };
