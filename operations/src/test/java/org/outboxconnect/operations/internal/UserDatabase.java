@@ -76,9 +76,14 @@ public record UserDatabase(PostgresServer server, String name) {
     return shell(server.user(), server.password(), command).exits(0).out();
   }
 
-  /** Without the random key that newer versions write into every dump. */
+  /**
+   * Without the random key that newer versions write into every dump, and without the versions of
+   * columns, which an older pg_dump shows.
+   */
   public String schemaDump(String options) throws IOException, InterruptedException {
-    return shell("pg_dump --schema-only " + options).replaceAll("(?m)^\\\\(un)?restrict .*", "");
+    return shell("pg_dump --schema-only " + options)
+        .replaceAll("(?m)^\\\\(un)?restrict .*", "")
+        .replaceAll("(?m)^ALTER .* SET \\(pg_attver=\\d+\\);\n", "");
   }
 
   public Ctl.Result dumpAs(String role) throws IOException, InterruptedException {
