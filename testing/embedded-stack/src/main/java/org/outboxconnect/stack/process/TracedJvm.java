@@ -32,7 +32,7 @@ public final class TracedJvm implements AutoCloseable {
   /** The system property with the port on which the service is to accept HTTP requests. */
   public static final String PORT = "traced.port";
 
-  /** The system property with the agent's jar. A service's own properties can name another. */
+  /** The system property with the agent's jar. A service's own properties can name an older one. */
   public static final String AGENT = "outbox.otel.agent";
 
   private static final Duration DEADLINE = Duration.ofMinutes(4);
@@ -83,6 +83,13 @@ public final class TracedJvm implements AutoCloseable {
             .option("-Dotel.bsp.schedule.delay=100")
             .option("-Djava.io.tmpdir=" + folder.folder("tmp")) // it is killed, and cannot clean up
             .option("-D" + PORT + "=" + port);
+    if (agent != null) {
+      // An agent that is older than Java 25 starts only with these options.
+      command =
+          command
+              .option("--add-opens=java.base/java.lang=ALL-UNNAMED")
+              .option("-Dnet.bytebuddy.experimental=true");
+    }
     for (Map.Entry<String, ?> property : systemProperties.entrySet()) {
       command = command.option("-D" + property.getKey() + "=" + property.getValue());
     }
