@@ -565,6 +565,8 @@ class OneTableRepairIT {
 
   private List<String> all(String query) throws SQLException {
     try (Connection owner = connect("owner")) {
+      // Beside writers, a serializable query can be cancelled.
+      owner.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       return TestDatabase.query(owner, query);
     }
   }

@@ -99,13 +99,16 @@ class MySqlRelayIT extends MySqlFamilyRelayIT {
       assertThat(outbox.parked().list(null, 1).get(0).reason()).isEqualTo("record-size");
 
       Files.createFile(folder.path().resolve("fill"));
-      Wait.require(
-          "a full heap",
-          TestDatabase.PATIENCE,
-          () -> {
-            database.write(event("a", 2));
-            return Files.exists(folder.path().resolve("freed"));
-          });
+      boolean isFreed =
+          Wait.until(
+              TestDatabase.PATIENCE,
+              () -> {
+                database.write(event("a", 2));
+                return Files.exists(folder.path().resolve("freed")) || !service.isAlive();
+              });
+      assertThat(isFreed && service.isAlive())
+          .as(() -> "a full heap; the service logged:\n" + service.logTail(30))
+          .isTrue();
       database.write(event("a", 3));
 
       assertThat(Wait.until(TestDatabase.PATIENCE, () -> outbox.status().waiting() == 1))
@@ -132,7 +135,11 @@ class MySqlRelayIT extends MySqlFamilyRelayIT {
       // health() would need memory.
       Object loop = field(relay, "loop").get(relay);
       Field fatal = field(loop, "fatal");
-      Object error = fatal.get(loop);
+      Object error = null;
+      // Reflection needs memory until the JVM has specialized it for this field.
+      for (int call = 0; call < 1_000; call++) {
+        error = fatal.get(loop);
+      }
       long end = System.nanoTime();
       for (int size = 1 << 20; error == null || System.nanoTime() - end < 0; ) {
         if (error == null) {
