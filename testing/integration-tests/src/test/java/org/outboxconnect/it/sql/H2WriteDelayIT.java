@@ -47,12 +47,12 @@ class H2WriteDelayIT {
     assertDelivers(file + ";WRITE_DELAY=0");
   }
 
-  /** H2 lists a delay of 0 that was set earlier, but no longer applies it. */
+  /** From version 2.6, H2 applies the delay that the file has stored. */
   @Test
-  void should_refuse_a_file_that_is_reopened_without_the_setting() throws Exception {
+  void should_relay_a_file_that_is_reopened_without_the_setting() throws Exception {
     installAndWrite(file + ";WRITE_DELAY=0");
 
-    assertThatThrownBy(() -> startRelay(file).close()).hasMessageContainingAll(REFUSAL);
+    assertDelivers(file);
   }
 
   @Test
