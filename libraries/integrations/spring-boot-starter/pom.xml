@@ -21,6 +21,8 @@
     <!-- The starter is compiled against Spring Boot 3.5, but must use only what 3.3 has. -->
     <kafka.version>3.9.2</kafka.version>
     <slf4j.version>2.0.18</slf4j.version>
+    <!-- The line that works with the Jackson annotations of Spring Boot 3.5. -->
+    <jackson3.version>3.1.10</jackson3.version>
   </properties>
 
   <dependencyManagement>
