@@ -27,10 +27,9 @@ record Events(Library library, DataSource database) {
 
   /** Writes consecutive events in one transaction. */
   void write(int from, int count) {
-    library.inTransaction(
-        () ->
-            IntStream.range(from, from + count)
-                .forEach(n -> library.schedule("order-" + n % 1_000, payload(n))));
+    library.inTransaction(() ->
+        IntStream.range(from, from + count)
+            .forEach(n -> library.schedule("order-" + n % 1_000, payload(n))));
   }
 
   private static String payload(int sequence) {

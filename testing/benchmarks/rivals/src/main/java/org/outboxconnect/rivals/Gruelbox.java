@@ -45,10 +45,9 @@ final class Gruelbox implements Library {
         builder().submitter(Submitter.withExecutor(threads)).flushBatchSize(setup.batch()).build();
     scheduling = outbox.schedule(Publisher.class);
     flusher =
-        new Thread(
-            () -> {
-              while (outbox.flush()) {}
-            });
+        new Thread(() -> {
+          while (outbox.flush()) {}
+        });
   }
 
   private TransactionOutbox.TransactionOutboxBuilder builder() {
@@ -90,6 +89,6 @@ final class Gruelbox implements Library {
   public void stop() throws InterruptedException {
     flusher.join();
     threads.shutdown();
-    var unused = threads.awaitTermination(1, TimeUnit.MINUTES);
+    var _ = threads.awaitTermination(1, TimeUnit.MINUTES);
   }
 }

@@ -93,9 +93,8 @@ final class Modulith implements Library {
   }
 
   private static void resubmit(IncompleteEventPublications incomplete, int share) {
-    incomplete.resubmitIncompletePublications(
-        publication ->
-            Math.floorMod(publication.getIdentifier().hashCode(), RESUBMITTERS) == share);
+    incomplete.resubmitIncompletePublications(publication ->
+        Math.floorMod(publication.getIdentifier().hashCode(), RESUBMITTERS) == share);
   }
 
   @Override

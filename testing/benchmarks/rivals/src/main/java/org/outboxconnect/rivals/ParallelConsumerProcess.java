@@ -106,11 +106,10 @@ public final class ParallelConsumerProcess {
           @Override
           public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
         });
-    processor.poll(
-        context -> {
-          apply(pool, group, context.getSingleConsumerRecord());
-          left.countDown();
-        });
+    processor.poll(context -> {
+      apply(pool, group, context.getSingleConsumerRecord());
+      left.countDown();
+    });
     if (!left.await(2, TimeUnit.MINUTES)) {
       System.err.println("The Parallel Consumer has not finished");
       System.exit(1);

@@ -46,11 +46,10 @@ public final class RivalProcess {
     System.setOut(System.err); // for the libraries' logs
     LoggingSystem.get(RivalProcess.class.getClassLoader()).setLogLevel("ROOT", LogLevel.ERROR);
     System.setProperty(LoggingSystem.SYSTEM_PROPERTY, LoggingSystem.NONE); // keeps that level
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      failure.printStackTrace();
+      Runtime.getRuntime().halt(1);
+    });
     process.serve(arguments[0], arguments[1], arguments[2], arguments[3]);
   }
 
@@ -94,11 +93,10 @@ public final class RivalProcess {
       String[] words = line.split(" ", -1);
       switch (words[1]) {
         case "write" ->
-            writers.execute(
-                () -> {
-                  events.write(Integer.parseInt(words[2]), 1);
-                  reply(words[0]);
-                });
+            writers.execute(() -> {
+              events.write(Integer.parseInt(words[2]), 1);
+              reply(words[0]);
+            });
         case "drain" -> {
           events.drainBacklog(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
           reply(words[0]);

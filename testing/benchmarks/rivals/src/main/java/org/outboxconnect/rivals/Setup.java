@@ -28,10 +28,9 @@ record Setup(
   SpringApplicationBuilder application(Class<?>... sources) {
     return new SpringApplicationBuilder(sources)
         .properties("spring.main.banner-mode=off")
-        .initializers(
-            starting -> {
-              starting.getBeanFactory().registerSingleton("dataSource", pool);
-              starting.getBeanFactory().registerSingleton("setup", this);
-            });
+        .initializers(starting -> {
+          starting.getBeanFactory().registerSingleton("dataSource", pool);
+          starting.getBeanFactory().registerSingleton("setup", this);
+        });
   }
 }
