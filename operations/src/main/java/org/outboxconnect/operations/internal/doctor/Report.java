@@ -230,6 +230,11 @@ final class Report {
     } else if (failed.isEmpty()) {
       output.message(unchecked.isEmpty() ? "No findings." : "No findings in what was checked.");
     }
+    if (count == 0 && !ruleOfAdvice.isEmpty()) {
+      output.message(
+          "Warnings: %d. They are advice, and do not change the exit code."
+              .formatted(ruleOfAdvice.size()));
+    }
     failed.forEach(line -> output.message("Not checked. " + line));
     if (!failed.isEmpty()) {
       output.field("error", "Not checked. " + String.join(" ", failed));

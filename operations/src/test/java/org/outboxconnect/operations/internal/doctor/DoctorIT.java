@@ -41,7 +41,9 @@ class DoctorIT {
     shop.records(shop.topic(), 3);
     consume(shop.topic());
     Ctl.Result unscheduled = shop.ctl().run("doctor").exits(0);
-    assertThat(unscheduled.out()).isEqualToIgnoringNewLines(NO_FINDINGS);
+    assertThat(unscheduled.out())
+        .isEqualToIgnoringNewLines(
+            NO_FINDINGS + "Warnings: 1. They are advice, and do not change the exit code.");
     assertThat(unscheduled.err())
         .contains(
             "No spill has checked slot", "nothing bounds its WAL", "spill --above auto --yes");
