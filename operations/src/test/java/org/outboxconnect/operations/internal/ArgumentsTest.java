@@ -29,6 +29,7 @@ class ArgumentsTest {
           2 | is not a duration         | cleanup --keep 7 --url postgres://me:hunter2@127.0.0.1:1/shop
           2 | Invalid value for option  | status --output postgres://me:hunter2@db/shop
           2 | use ssl=true              | status --url jdbc:postgresql://127.0.0.1:1/shop?ssl=on&password=hunter2
+          2 | such as verify-full       | status --url jdbc:postgresql://127.0.0.1:1/shop?sslmode=verify_full
           3 | Cannot reach the database | status --url postgres://me:hunter2@127.0.0.1:1/shop
           """)
   void should_explain_bad_input_in_one_line_without_the_password(

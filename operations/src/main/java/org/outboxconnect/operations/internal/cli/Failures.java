@@ -78,8 +78,8 @@ public final class Failures {
     String message = String.valueOf(server == null ? failure.getMessage() : server.getMessage());
     String hint = server == null ? "" : requireNonNullElse(server.getHint(), "");
     String state = requireNonNullElse(failure.getSQLState(), "");
-    if (server == null && message.startsWith("Invalid ssl value")) {
-      return CommandException.usage(message, "use ssl=true or sslmode=verify-full in the URL");
+    if (server == null && message.startsWith("Invalid ssl")) {
+      return CommandException.usage(message, "use ssl=true, or an sslmode such as verify-full");
     }
     if (state.matches("08...|28...|3D000|53300|57P0.")) {
       return CommandException.unreachable(

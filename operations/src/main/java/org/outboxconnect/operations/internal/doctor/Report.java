@@ -232,7 +232,7 @@ final class Report {
     }
     if (count == 0 && !ruleOfAdvice.isEmpty()) {
       output.message(
-          "Warnings: %d. They are advice, and do not change the exit code."
+          "Warnings on standard error: %d. They do not change the exit code."
               .formatted(ruleOfAdvice.size()));
     }
     failed.forEach(line -> output.message("Not checked. " + line));

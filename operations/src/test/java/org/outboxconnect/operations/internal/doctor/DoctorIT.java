@@ -43,7 +43,7 @@ class DoctorIT {
     Ctl.Result unscheduled = shop.ctl().run("doctor").exits(0);
     assertThat(unscheduled.out())
         .isEqualToIgnoringNewLines(
-            NO_FINDINGS + "Warnings: 1. They are advice, and do not change the exit code.");
+            NO_FINDINGS + "Warnings on standard error: 1. They do not change the exit code.");
     assertThat(unscheduled.err())
         .contains(
             "No spill has checked slot", "nothing bounds its WAL", "spill --above auto --yes");
