@@ -62,7 +62,7 @@ class BloatIT {
   }
 
   @Test
-  void should_grow_while_a_transaction_is_open_and_shrink_afterwards() throws Exception {
+  void should_grow_while_a_transaction_is_open_and_reuse_the_space_afterwards() throws Exception {
     try (Soak soak = new Soak(folder, "1s")) {
       soak.run(HELD_SECONDS / 5);
       long before = soak.sizes.largest().total();
@@ -74,11 +74,12 @@ class BloatIT {
       Sample grown = soak.sizes.last();
       soak.report("after " + HELD_SECONDS + " s with an open transaction");
       soak.run(HELD_SECONDS);
-      Sample shrunk = soak.sizes.last();
+      Sample later = soak.sizes.last();
       soak.report(HELD_SECONDS + " s later");
 
       assertThat(grown.total()).isGreaterThan(4 * before);
-      assertThat(shrunk.total()).isLessThan(grown.total());
+      // The table keeps its pages, because vacuum_truncate is off. Steady growth would double it.
+      assertThat(later.total()).isLessThan(grown.total() * 3 / 2);
     }
   }
 
