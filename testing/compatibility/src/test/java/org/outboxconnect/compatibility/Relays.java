@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.connect.ConnectorStatus;
 
 /** The released connector files on a worker. Both the plugin and the files can be replaced. */
 final class Relays {
@@ -171,8 +172,17 @@ final class Relays {
         .until(this::offsets, offsets -> offsets.size() == all().size());
   }
 
+  /**
+   * Waits for all tasks, even after one has failed. A worker that is still reading the records of
+   * {@link #restartOn} can start a task before it knows the task's settings, and then restarts it.
+   */
   void awaitRunning() {
-    all().forEach(connector -> rest().awaitRunning(connector.name()));
+    for (ConnectorFile connector : all()) {
+      await("connector " + connector.name())
+          .atMost(UpgradeIT.TIMEOUT)
+          .ignoreExceptions() // The status is not found at first.
+          .until(() -> rest().status(connector.name()), ConnectorStatus::running);
+    }
   }
 
   private List<ConnectorFile> all() {
