@@ -31,14 +31,19 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
+  public void tryToBecomeReader() {
+    if (server.tableReader == null || !server.tableReader.isOpen()) {
+      server.tableReader = store;
+    }
+  }
+
+  @Override
   public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
     store.using(Table.REGISTRY);
-    if (server.tableReader != null
-        && server.tableReader.isOpen()
-        && !server.tableReader.equals(store)) {
+    tryToBecomeReader();
+    if (!server.tableReader.equals(store)) {
       throw new SQLException("Another task reads the outbox", "55006");
     }
-    server.tableReader = store;
     boolean isUsable = server.isStreamable();
     Ledger.require(
         trustsSlot || !store.hasRegistered() || !isValid() || server.hasMissedRows,

@@ -78,6 +78,12 @@ final class Session implements SlotSession {
     SlotSession opened = null;
     try {
       Findings findings = store.register();
+      if (findings.streamFault() != null) {
+        // Check again as the only reader. If "outboxctl install" has just repaired the slot, a
+        // TableSession would discard its new baselines, and report a gap that does not exist.
+        store.pendingRows().tryToBecomeReader();
+        findings = store.register();
+      }
       opened =
           findings.streamFault() == null
               ? new Session(services, store, findings)

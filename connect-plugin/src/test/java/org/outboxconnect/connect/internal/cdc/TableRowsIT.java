@@ -62,6 +62,35 @@ class TableRowsIT {
     }
   }
 
+  /** A trigger stops the task after it has found the slot missing, while it registers. */
+  @Test
+  void should_report_no_gap_if_install_creates_the_slot_while_the_task_connects() throws Exception {
+    String isStopped = "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted";
+    database.dropSlots();
+    database.run(
+        "DELETE FROM outbox_baselines",
+        "GRANT INSERT, DELETE ON outbox TO relay", // Only such a role's events could be lost.
+        "CREATE FUNCTION stop() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NULL; END'",
+        "CREATE TRIGGER stop BEFORE UPDATE ON outbox_registry EXECUTE FUNCTION stop()",
+        "SELECT pg_advisory_lock(1)");
+    CompletableFuture<DrivenCdcTask> starting =
+        CompletableFuture.supplyAsync(() -> new DrivenCdcTask(database.settings()));
+    Wait.require("the task to register", DrivenCdcTask.TIMEOUT, () -> database.has(isStopped));
+
+    database.run(
+        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
+        "SELECT outbox_start_baselines('outbox')");
+    assertThat(database.has(isStopped)).isTrue();
+    database.run("SELECT pg_advisory_unlock(1)");
+
+    try (DrivenCdcTask task = starting.get()) {
+      database.write("outbox_write", 1, 3);
+
+      assertThat(task.await(3)).isEqualTo(range(1, 3));
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
   @Test
   void should_accept_the_configuration_and_create_a_missing_slot() throws Exception {
     database.dropSlots();

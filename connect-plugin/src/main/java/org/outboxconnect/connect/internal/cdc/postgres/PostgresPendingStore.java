@@ -42,6 +42,10 @@ final class PostgresPendingStore implements PendingStore {
    */
   private static final String FROZEN_AFTER = "25s";
 
+  /** Takes the same lock as {@code outbox_cdc_baselines}, until the connection ends. */
+  private static final String TRY_READER_LOCK =
+      "SELECT pg_try_advisory_lock(hashtextextended('org.outboxconnect.cdc.' || ?::text, 0))";
+
   private static final String SNAPSHOT =
       """
       SELECT pg_snapshot_xmax(snapshot)::text::bigint, ARRAY(SELECT pg_snapshot_xip(snapshot)::text::bigint)
@@ -57,6 +61,11 @@ final class PostgresPendingStore implements PendingStore {
     this.database = database;
     this.rows = rows;
     this.config = config;
+  }
+
+  @Override
+  public void tryToBecomeReader() throws SQLException {
+    database.run(TRY_READER_LOCK, config.slot());
   }
 
   @Override

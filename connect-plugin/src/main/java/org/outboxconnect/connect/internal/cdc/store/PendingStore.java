@@ -69,6 +69,12 @@ public interface PendingStore {
   record Events(int keys, List<SourceRecord> events) {}
 
   /**
+   * Makes this connection the only reader of the slot's outboxes, unless they have one. While they
+   * have a reader, {@code outboxctl install} records no baselines.
+   */
+  void tryToBecomeReader() throws SQLException;
+
+  /**
    * Makes this connection the only reader of the slot's outboxes, and returns their baselines. A
    * baseline that no longer applies is replaced. The result is empty if the relay may not read rows
    * from the tables.
