@@ -31,19 +31,19 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
-  public void tryToBecomeReader() {
-    if (server.tableReader == null || !server.tableReader.isOpen()) {
-      server.tableReader = store;
+  public void becomeReader() throws SQLException {
+    if (server.tableReader != null
+        && server.tableReader.isOpen()
+        && !server.tableReader.equals(store)) {
+      throw new SQLException("Another task reads the outbox", "55006");
     }
+    server.tableReader = store;
   }
 
   @Override
   public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
     store.using(Table.REGISTRY);
-    tryToBecomeReader();
-    if (!server.tableReader.equals(store)) {
-      throw new SQLException("Another task reads the outbox", "55006");
-    }
+    becomeReader();
     boolean isUsable = server.isStreamable();
     Ledger.require(
         trustsSlot || !store.hasRegistered() || !isValid() || server.hasMissedRows,

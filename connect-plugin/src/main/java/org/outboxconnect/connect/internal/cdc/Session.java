@@ -81,7 +81,7 @@ final class Session implements SlotSession {
       if (findings.streamFault() != null) {
         // Check again as the only reader. If "outboxctl install" has just repaired the slot, a
         // TableSession would discard its new baselines, and report a gap that does not exist.
-        store.pendingRows().tryToBecomeReader();
+        store.pendingRows().becomeReader();
         findings = store.register();
       }
       opened =

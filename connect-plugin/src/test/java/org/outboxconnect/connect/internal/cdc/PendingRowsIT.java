@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 
@@ -186,6 +187,23 @@ class PendingRowsIT {
 
       assertThatThrownBy(() -> second.pendingRows().baselines(false))
           .hasMessageContaining("Another task reads");
+    }
+  }
+
+  @Test
+  void should_keep_install_and_other_tasks_from_the_baselines_of_a_reader() throws Exception {
+    database.run("DELETE FROM outbox_baselines");
+    CdcConfig config = new CdcConfig(database.settings());
+    try (CdcStore first = new PostgresCdcStore(config, null);
+        CdcStore second = new PostgresCdcStore(config, null)) {
+      first.pendingRows().becomeReader();
+
+      database.install();
+
+      assertThat(database.texts("SELECT baseline FROM outbox_baselines")).isEmpty();
+      assertThatThrownBy(() -> second.pendingRows().becomeReader())
+          .hasMessageContaining("Another task reads")
+          .matches(Failures::isTransient);
     }
   }
 

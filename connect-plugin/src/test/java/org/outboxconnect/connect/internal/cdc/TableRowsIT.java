@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -62,7 +63,10 @@ class TableRowsIT {
     }
   }
 
-  /** A trigger stops the task after it has found the slot missing, while it registers. */
+  /**
+   * A trigger stops the task after it has found the slot missing, while it registers. The task has
+   * no transaction ID at that point, so the creation of the slot does not wait for it.
+   */
   @Test
   void should_report_no_gap_if_install_creates_the_slot_while_the_task_connects() throws Exception {
     String isStopped = "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted";
@@ -83,7 +87,7 @@ class TableRowsIT {
     assertThat(database.has(isStopped)).isTrue();
     database.run("SELECT pg_advisory_unlock(1)");
 
-    try (DrivenCdcTask task = starting.get()) {
+    try (DrivenCdcTask task = starting.get(1, TimeUnit.MINUTES)) {
       database.write("outbox_write", 1, 3);
 
       assertThat(task.await(3)).isEqualTo(range(1, 3));

@@ -24,6 +24,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
+import org.postgresql.util.PSQLState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,8 @@ final class PostgresPendingStore implements PendingStore {
    * frozen worker gives up its lock.
    */
   private static final String FROZEN_AFTER = "25s";
+
+  private static final String END_IF_FROZEN = "SELECT set_config('idle_session_timeout', ?, false)";
 
   /** Takes the same lock as {@code outbox_cdc_baselines}, until the connection ends. */
   private static final String TRY_READER_LOCK =
@@ -64,8 +67,13 @@ final class PostgresPendingStore implements PendingStore {
   }
 
   @Override
-  public void tryToBecomeReader() throws SQLException {
-    database.run(TRY_READER_LOCK, config.slot());
+  public void becomeReader() throws SQLException {
+    database.run(END_IF_FROZEN, FROZEN_AFTER);
+    if (!database.one(TRY_READER_LOCK, row -> row.getBoolean(1), config.slot())) {
+      throw new SQLException(
+          "Another task reads the outboxes of slot \"%s\".".formatted(config.slot()),
+          PSQLState.OBJECT_IN_USE.getState());
+    }
   }
 
   @Override
@@ -85,7 +93,7 @@ final class PostgresPendingStore implements PendingStore {
             ? List.of()
             : found.stream().map(Optional::orElseThrow).toList();
     if (installations.isEmpty() && !baselines.isEmpty()) {
-      database.run("SELECT set_config('idle_session_timeout', ?, false)", FROZEN_AFTER);
+      database.run(END_IF_FROZEN, FROZEN_AFTER);
     }
     installations =
         baselines.stream().map(each -> each.outbox().installation()).distinct().toList();

@@ -69,10 +69,10 @@ public interface PendingStore {
   record Events(int keys, List<SourceRecord> events) {}
 
   /**
-   * Makes this connection the only reader of the slot's outboxes, unless they have one. While they
-   * have a reader, {@code outboxctl install} records no baselines.
+   * Makes this connection the only reader of the slot's outboxes, or throws a transient error if
+   * they have one. While they have a reader, {@code outboxctl install} records no baselines.
    */
-  void tryToBecomeReader() throws SQLException;
+  void becomeReader() throws SQLException;
 
   /**
    * Makes this connection the only reader of the slot's outboxes, and returns their baselines. A
