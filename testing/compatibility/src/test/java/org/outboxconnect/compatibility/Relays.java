@@ -83,7 +83,7 @@ final class Relays {
       rest().create(parks ? connector.with(GUARD_LIMIT, limit) : connector);
     }
     rest().create(polling.with("payload.max.bytes", limit));
-    awaitRunning();
+    all().forEach(connector -> rest().awaitRunning(connector.name()));
   }
 
   /** A task reads the schema when it starts. */
