@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.stack.process.Wait;
 
 /** A lock that only periodic work needs delays no event, and ends no session. */
 @Tag("extended")
@@ -83,7 +85,7 @@ class LockedTablesIT {
         DrivenCdcTask task = start(database, reader)) {
       long unconfirmable;
       try (TableLock lock = new TableLock(database.connect(), table, "SHARE")) {
-        task.pollUntil(lock::isAwaited);
+        pollUntilAwaited(lock, task);
         deliverFor(LOCK_TIME, database, task);
         unconfirmable = number(database, "SELECT pg_current_wal_insert_lsn() - '0/0'");
         deliverFor(Duration.ofSeconds(1), database, task);
@@ -122,6 +124,19 @@ class LockedTablesIT {
     database.run(TableLock.INSERT.formatted(++written));
     task.await(written);
     return task;
+  }
+
+  /**
+   * Watches the lock from another thread. A poll shares its connection with the check that waits
+   * for the lock, so it can return only after the wait, and a look between two polls can miss them
+   * all.
+   */
+  private static void pollUntilAwaited(TableLock lock, DrivenCdcTask task) throws Exception {
+    CompletableFuture<Void> awaited =
+        CompletableFuture.runAsync(
+            () -> Wait.require("a wait for the lock", DrivenCdcTask.TIMEOUT, lock::isAwaited));
+    task.pollUntil(awaited::isDone);
+    awaited.join();
   }
 
   private void deliverFor(Duration time, CdcDatabase database, DrivenCdcTask task)
