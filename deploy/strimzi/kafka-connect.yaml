@@ -15,7 +15,7 @@ spec:
   offsetStorageTopic: outbox-connect-offsets
   statusStorageTopic: outbox-connect-status
   # The target "strimzi" of deploy/Dockerfile, and the Kafka version of its base image.
-  image: registry.example.com/outbox-connect-strimzi:0.9.0
+  image: registry.example.com/outbox-connect-strimzi:0.10.0
   version: 4.3.1
   resources:
     requests: {cpu: 500m, memory: 2Gi}
