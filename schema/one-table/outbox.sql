@@ -21,7 +21,22 @@ CREATE TABLE outbox (
   headers        jsonb       NOT NULL DEFAULT '{}',
   created_at     timestamptz NOT NULL DEFAULT now(),
   -- A time in the year 3000 or later marks a row that stayed, because no slot would have carried it.
-  published_at   timestamptz
+  published_at   timestamptz,
+
+  -- These constraints refuse the rows that would stop the connector, and with it every topic.
+  CONSTRAINT outbox_aggregate_type_topic_name CHECK (aggregate_type !~ '[^a-zA-Z0-9._-]|^[.]{0,2}$' AND length(aggregate_type) <= 242),
+  CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id ~ '[^ \t-\r]'),
+  CONSTRAINT outbox_event_type_not_blank CHECK (event_type ~ '[^ \t-\r]'),
+  CONSTRAINT outbox_headers_object_without_reserved_names CHECK (headers @@ 'strict $.type() == "object" &&
+    !exists($.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect(?![.]outbox[.]payload$)"))'),
+  CONSTRAINT outbox_key_and_headers_size CHECK (octet_length(aggregate_id || event_type || headers::text) <= 65536),
+  -- This header marks a binary payload, which is a string in Base64, or a tombstone, which is null.
+  CONSTRAINT outbox_payload_format CHECK (headers -> '__connect.outbox.payload' IS NULL
+    OR concat(headers -> '__connect.outbox.payload', payload)
+      ~ '^("bytes""([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}[A-Za-z0-9+/=]=)?"|"tombstone"null)$'),
+  -- Replace this constraint if you raise the limits of the writer, the connector and the topics.
+  CONSTRAINT outbox_payload_size CHECK (
+    octet_length(payload::text) <= CASE WHEN headers -> '__connect.outbox.payload' IS NULL THEN 900000 ELSE 1200002 END)
 -- The service deletes each row at once. Vacuum would then truncate the empty table under an exclusive
 -- lock, which cancels queries on a standby.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
@@ -31,7 +46,16 @@ DECLARE
   service     text := coalesce(quote_ident(nullif(current_setting('outbox.service_role', true), '')), 'my_service');
   publication text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), 'outbox');
   slot        text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), publication);
+  other       text;
 BEGIN
+  -- Default privileges would let other roles publish, read and delete events.
+  FOR other IN
+    SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
+    FROM pg_class, aclexplode(relacl) WHERE oid = 'outbox'::regclass AND grantee <> relowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON outbox FROM %s', other);
+  END LOOP;
+
   -- The service deletes a row by its ID, and the monitor counts the rows that stayed. Neither can read
   -- a payload. The connector reads the WAL, and needs no privilege on the table.
   EXECUTE format('GRANT INSERT, DELETE, SELECT (id) ON outbox TO %s', service);

@@ -391,7 +391,7 @@ class OneTableWriterIT {
           """
           ALTER TABLE outbox DROP COLUMN headers                | column "headers"
           ALTER TABLE outbox ALTER id TYPE text                 | text = uuid
-          ALTER TABLE outbox ALTER aggregate_id TYPE int USING 0 | column "aggregate_id" is of type integer
+          ALTER TABLE outbox DROP aggregate_id, ADD aggregate_id int | column "aggregate_id" is of type integer
           ALTER TABLE outbox RENAME TO events                   | relation "outbox" does not exist
           """)
   void should_name_the_difference_when_the_table_is_not_as_expected(String change, String cause)

@@ -218,6 +218,7 @@ class OneTableMonitorIT {
     assertThat(checkWithNewMonitor(1)).contains("connector [outbox] is PAUSED");
 
     rest().resume(CONNECTOR);
+    run("ALTER TABLE outbox DROP CONSTRAINT outbox_aggregate_type_topic_name");
     run(insert(UUID.randomUUID(), "invalid").replace("'order'", "'no topic name'"));
     run("DELETE FROM outbox WHERE aggregate_id = 'invalid'"); // or the adoption would refuse it
     await("the task to fail", () -> rest().status(CONNECTOR).failed());
