@@ -2,7 +2,8 @@
 -- that stayed in the table. See docs/guides/one-table.md#repair-the-setup.
 --
 -- Services can keep writing. The file changes nothing in a healthy setup, never drops a usable slot, and
--- continues where an interrupted run has stopped.
+-- continues where an interrupted run has stopped. It reads all WAL that the slot retains, to see that the
+-- slot works.
 --
 -- Run it on the primary, as a role that owns the table and the publication and has REPLICATION. It
 -- commits its own steps, so it cannot run inside a transaction. These settings change the names:
@@ -24,6 +25,7 @@ DECLARE
   given_table CONSTANT text := nullif(current_setting('outbox.table_name', true), '');
   publication CONSTANT text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), 'outbox');
   slot        CONSTANT text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), publication);
+  slot_copy   CONSTANT name := 'outbox_repair_' || pg_backend_pid();
   version     CONSTANT int := current_setting('server_version_num');
 
   batch_rows  CONSTANT int := 10000;         -- how many rows are sent under one table lock
@@ -45,6 +47,7 @@ DECLARE
   -- The notes in the publication's comment, one on each line.
   first_note    CONSTANT text := 'Outbox Connect: the first slot is still to come';
   gap_note      CONSTANT text := 'Outbox Connect: possible gap until ';
+  start_note    CONSTANT text := 'Outbox Connect: the new slot starts at ';
   progress_note CONSTANT text := 'Outbox Connect: repair in progress ';
 
   -- The state, which each pass reads again.
@@ -65,6 +68,8 @@ DECLARE
   needs_proof  boolean;
 
   -- What this run has done.
+  is_read      boolean := false;
+  read_error   text;            -- why the slot's WAL cannot be read
   is_proven    boolean := false;
   horizon      xid8;
   proof_lsn    pg_lsn;
@@ -84,6 +89,8 @@ DECLARE
   target       regclass;
   unlogged     regclass;
   extends_gap  boolean;
+  new_start    pg_lsn;
+  has_room     boolean;
   has_rows     boolean;
   is_last      boolean;
   is_carried   boolean;
@@ -121,6 +128,7 @@ BEGIN
     last_wait := waiting_for;
     waiting_for := NULL;
     extends_gap := false;
+    new_start := NULL;
 
     -- Two repairs take turns, step by step. Row-level security must fail a query, not hide rows from it.
     SET LOCAL lock_timeout = 0;
@@ -132,6 +140,7 @@ BEGIN
     SELECT oid, xmin, * INTO pub FROM pg_publication WHERE pubname = publication;
     SELECT s.*, datname, coalesce((to_jsonb(s) ->> 'failover')::boolean, false) AS has_failover INTO the_slot
     FROM pg_get_replication_slots() AS s LEFT JOIN pg_database ON oid = datoid WHERE slot_name = slot;
+    has_room := (SELECT count(*) FROM pg_get_replication_slots()) < current_setting('max_replication_slots')::int;
 
     lines := coalesce(string_to_array(obj_description(pub.oid, 'pg_publication'), E'\n'), '{}');
     is_first := first_note = ANY (lines);
@@ -229,12 +238,13 @@ BEGIN
     THEN
       RAISE EXCEPTION 'Slot % exists, but is not a permanent pgoutput slot of database %.', slot, current_database()
         USING HINT = 'Check the database. If the slot is another reader''s, choose another outbox.publication_name or outbox.slot_name.';
-    ELSIF the_slot.slot_name IS NULL
-      AND (SELECT count(*) FROM pg_get_replication_slots()) >= current_setting('max_replication_slots')::int
-    THEN
+    ELSIF the_slot.two_phase AND the_slot.wal_status <> 'lost' THEN
+      RAISE EXCEPTION 'Slot % has the option two_phase, so it carries events that can still be rolled back.', slot
+        USING HINT = format('Replace it with a copy, which keeps its events and lacks that option: SELECT pg_copy_logical_replication_slot(%1$L, %2$L, true), pg_drop_replication_slot(%1$L), pg_copy_logical_replication_slot(%2$L, %1$L, false), pg_drop_replication_slot(%2$L); then run the repair again.', slot, 'outbox_copy');
+    ELSIF the_slot.slot_name IS NULL AND NOT has_room THEN
       RAISE EXCEPTION 'The server has no room for slot %.', slot
         USING HINT = 'Drop a slot that is no longer used, or raise max_replication_slots.';
-    ELSIF (the_slot.slot_name IS NULL OR the_slot.wal_status = 'lost' OR needs_proof) AND NOT EXISTS (
+    ELSIF NOT EXISTS (
       SELECT FROM pg_roles
       WHERE rolname = current_user AND (rolsuper OR rolreplication) OR rolname = 'rds_replication' AND pg_has_role(oid, 'USAGE'))
     THEN
@@ -264,11 +274,39 @@ BEGIN
         waiting_for := format('the reader of the invalidated slot %s to disconnect', slot);
       END;
 
+    ELSIF the_slot.confirmed_flush_lsn IS NOT NULL AND NOT is_read THEN
+      -- Read the slot's WAL, because PostgreSQL does not notice that a tool has removed a file of it.
+      BEGIN
+        IF has_room THEN
+          -- Advancing a copy decodes no rows, waits for no standby, and leaves the slot to the connector.
+          PERFORM pg_copy_logical_replication_slot(slot, slot_copy, true);
+          PERFORM pg_replication_slot_advance(slot_copy, pg_current_wal_flush_lsn());
+        ELSE
+          PERFORM count(*) FROM pg_logical_slot_peek_binary_changes(
+            slot, NULL, NULL, 'proto_version', '1', 'publication_names', quote_ident(publication));
+        END IF;
+      EXCEPTION
+        WHEN undefined_file OR data_corrupted OR internal_error THEN
+          read_error := SQLERRM;
+        WHEN object_in_use THEN
+          RAISE NOTICE 'Did not read slot %: its connector is reading it, and max_replication_slots leaves no room for a copy.', slot;
+        WHEN undefined_object THEN
+          -- Only decoding needs the publication, and a slot that cannot be decoded is lost.
+          PERFORM pg_drop_replication_slot(slot);
+          RAISE NOTICE 'Dropped slot %, which cannot decode the changes from the time without publication %.', slot, publication;
+      END;
+      PERFORM pg_drop_replication_slot(slot_name) FROM pg_get_replication_slots() WHERE slot_name = slot_copy;
+      is_read := true;
+
+    ELSIF read_error IS NOT NULL AND listed = '{}' THEN
+      RAISE EXCEPTION 'Slot % cannot be read: %. OutboxWriter now keeps new events in the table.', slot, read_error
+        USING HINT = format('Restore the missing or damaged files of pg_wal from the archive. Or replace the slot, which loses the events that wait in it: SELECT pg_drop_replication_slot(%L); then run the repair again in either case.', slot);
+
     ELSIF the_slot.slot_name IS NULL AND (listed <> '{}' OR NOT is_first AND NOT is_replacing)
-      OR NOT pub.pubinsert OR faulty <> '{}'
+      OR read_error IS NOT NULL OR NOT pub.pubinsert OR faulty <> '{}'
     THEN
       -- Take the tables out. The lock waits for the writers that have already deleted a row.
-      IF the_slot.slot_name IS NOT NULL AND pub.pubinsert THEN
+      IF the_slot.slot_name IS NOT NULL AND read_error IS NULL AND pub.pubinsert THEN
         listed := faulty;
       END IF;
       BEGIN
@@ -281,8 +319,10 @@ BEGIN
             SELECT attname FROM pg_attribute WHERE attrelid = prrelid AND to_jsonb(entry) -> 'prattrs' @> to_jsonb(attnum)))
           INTO taken_out FROM pg_publication_rel AS entry WHERE prpubid = pub.oid AND prrelid = ANY (listed);
           EXECUTE format('ALTER PUBLICATION %I DROP TABLE ONLY %s', publication, array_to_string(listed, ', ONLY '));
-          RAISE NOTICE 'Took % out of publication %, so that new events wait behind those that stayed.',
-            array_to_string(listed, ', '), publication;
+          IF NOT is_first THEN
+            RAISE NOTICE 'Took % out of publication %, so that new events wait behind those that stayed.',
+              array_to_string(listed, ', '), publication;
+          END IF;
         END IF;
         IF NOT pub.pubinsert THEN
           EXECUTE format('ALTER PUBLICATION %I SET (publish = %L)', publication, concat_ws(', ', 'insert',
@@ -304,17 +344,12 @@ BEGIN
 
     ELSIF the_slot.slot_name IS NULL THEN
       RAISE NOTICE 'Creating slot %. This waits for the open write transactions of the whole server.', slot;
-      EXECUTE format('SELECT pg_create_logical_replication_slot($1, ''pgoutput''%s)',
-        CASE WHEN version >= 170000 THEN ', failover => true' END) USING slot::name;
-      IF is_replacing THEN
-        -- Write a heartbeat. The connector ends its own possible gap at the slot's first change, so that
-        -- gap then lies within the one that this repair notes, and one acknowledgement covers both.
-        BEGIN
-          PERFORM pg_logical_emit_message(true, 'outbox-heartbeat', '');
-        EXCEPTION WHEN insufficient_privilege THEN
-          NULL; -- The gap then ends at the connector's own first heartbeat.
-        END;
-      END IF;
+      EXECUTE format('SELECT lsn FROM pg_create_logical_replication_slot($1, ''pgoutput''%s)',
+        CASE WHEN version >= 170000 THEN ', failover => true' END) INTO new_start USING slot::name;
+      -- A connector that finds the slot at its noted start ends its own possible gap with this repair's,
+      -- so one acknowledgement covers both.
+      extends_gap := is_replacing;
+      is_read := true;
       is_proven := true;
       has_changed := true;
 
@@ -422,7 +457,7 @@ BEGIN
             RAISE EXCEPTION 'A trigger, a rule or another session has skipped, kept or deleted a row of table %.', target
               USING HINT = 'The rows of this step are unchanged. Remove the cause, and run the repair again.';
           END IF;
-          RAISE NOTICE 'Sent % rows that had stayed in table %.', sent, target;
+          RAISE NOTICE 'Sent % rows that were waiting in table %.', sent, target;
           IF target = ANY (listed) THEN
             RAISE WARNING 'Table % was already in publication %, so later events may have overtaken those rows.', target, publication
               USING HINT = 'Check the consumers that depend on order. Next time, let the repair restore the slot and the publication.';
@@ -435,7 +470,9 @@ BEGIN
           EXECUTE format('ALTER PUBLICATION %I DROP TABLE ONLY %s', publication, target);
         ELSIF is_last THEN
           IF target <> ALL (listed) THEN
-            RAISE NOTICE 'Added table % to publication %.', target, publication;
+            IF NOT was_first THEN
+              RAISE NOTICE 'Added table % to publication %.', target, publication;
+            END IF;
             added := added || target;
             added_by := pg_current_xact_id()::xid;
             added_since := coalesce(added_since, added_by);
@@ -479,10 +516,12 @@ BEGIN
     IF extends_gap OR old_notes <> jsonb_build_array(is_first, is_replacing, taken_out) THEN
       lines := ARRAY(
         SELECT line FROM unnest(lines) AS line
-        WHERE line <> first_note AND NOT starts_with(line, progress_note) AND NOT (extends_gap AND starts_with(line, gap_note)));
+        WHERE line <> first_note AND NOT starts_with(line, progress_note) AND NOT (extends_gap AND starts_with(line, gap_note))
+          AND NOT (new_start IS NOT NULL AND starts_with(line, start_note)));
       EXECUTE format('COMMENT ON PUBLICATION %I IS %L', publication, array_to_string(lines || ARRAY[
         CASE WHEN is_first THEN first_note END,
         CASE WHEN extends_gap THEN gap_note || to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') END,
+        start_note || new_start,
         CASE WHEN is_replacing OR taken_out <> '{}' THEN progress_note || jsonb_build_object('gap', is_replacing, 'tables', taken_out) END
       ], E'\n'));
     END IF;

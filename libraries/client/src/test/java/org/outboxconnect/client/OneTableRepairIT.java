@@ -2,11 +2,14 @@ package org.outboxconnect.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.outboxconnect.client.TestEvents.anEvent;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -342,7 +345,83 @@ class OneTableRepairIT {
     run("SET outbox.gap_until = 'now'", acknowledge);
 
     assertThat(hasGap()).isFalse();
-    assertThat(comment()).startsWith("It's ours\n").hasLineCount(3);
+    assertThat(comment()).startsWith("It's ours\n").hasLineCount(4);
+  }
+
+  @Test
+  void should_report_only_the_new_slot_on_its_first_run() throws Exception {
+    try (Connection owner = connect("owner");
+        Statement statement = owner.createStatement()) {
+      statement.execute(OneTableDatabase.file("repair.sql"));
+
+      assertThat((Iterable<Throwable>) statement.getWarnings())
+          .extracting(Throwable::getMessage)
+          .satisfiesExactly(
+              first -> assertThat(first).startsWith("Creating slot outbox."),
+              last -> assertThat(last).endsWith("carry the events of outbox."));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "false, true", "true, false"})
+  void should_make_writers_keep_their_rows_while_the_slots_wal_is_missing(
+      boolean restoresFile, boolean hasRoomForCopy) throws Exception {
+    repair();
+    write(writer, 0, 2);
+    if (!hasRoomForCopy) {
+      run(
+          """
+          SELECT pg_create_physical_replication_slot('other_' || n)
+          FROM generate_series(2, current_setting('max_replication_slots')::int) AS n\
+          """);
+    }
+    Path file = slotsOldestWalFile();
+    Path archived = Files.move(file, file.getParent().resolveSibling(file.getFileName()));
+
+    assertThatThrownBy(this::repair)
+        .hasMessageContainingAll(
+            file.getFileName().toString(), "Restore", "pg_drop_replication_slot('outbox')");
+    write(writer, 2, 4);
+    assertThat(stayed()).isEqualTo(2);
+    assertThatThrownBy(this::repair).hasMessageContaining("cannot be read");
+
+    if (restoresFile) {
+      Files.move(archived, file);
+    } else {
+      Files.delete(archived);
+      run(DROP_SLOT);
+    }
+    repair();
+    write(writer, 4, 5);
+
+    assertThat(relayedTypes()).isEqualTo(numbers(5).subList(restoresFile ? 0 : 2, 5));
+    assertThat(hasGap()).isTrue();
+  }
+
+  /** Returns the first file that the slot needs, once only the slot needs it. */
+  private Path slotsOldestWalFile() throws SQLException {
+    try (Connection superuser = server.connect()) {
+      TestDatabase.execute(superuser, "SELECT pg_switch_wal(); CHECKPOINT");
+      String file =
+          "SELECT current_setting('data_directory') || '/pg_wal/' || pg_walfile_name(restart_lsn) FROM pg_replication_slots WHERE slot_name = 'outbox'";
+      return Path.of(TestDatabase.query(superuser, file).get(0));
+    }
+  }
+
+  @Test
+  void should_refuse_a_two_phase_slot_and_name_a_remedy_that_keeps_its_events() throws Exception {
+    run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', false, true)");
+    write(writer, 0, 2);
+
+    String refusal = catchThrowable(this::repair).getMessage();
+    assertThat(refusal).contains("two_phase");
+    run(refusal.substring(refusal.indexOf("SELECT"), refusal.indexOf(';')));
+    repair();
+
+    assertThat(all("SELECT two_phase FROM pg_replication_slots WHERE NOT temporary"))
+        .containsExactly("f");
+    assertThat(relayedTypes()).isEqualTo(numbers(2));
+    assertThat(hasGap()).isFalse();
   }
 
   @Test
@@ -369,7 +448,7 @@ class OneTableRepairIT {
 
     assertThat(relayedTypes()).containsExactly("0", "2", "1");
     assertThat(all("SELECT tablename FROM pg_publication_tables")).hasSize(2);
-    assertThat(comment()).hasLineCount(1);
+    assertThat(comment()).doesNotContain("in progress");
     assertThat(hasGap()).isTrue();
   }
 
