@@ -1,5 +1,6 @@
 package org.outboxconnect.scan.internal;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.outboxconnect.scan.internal.Findings.Site;
 import org.outboxconnect.scan.internal.Publish.Kind;
 import org.outboxconnect.scan.internal.Publish.Place;
@@ -44,6 +46,8 @@ public final class Analysis {
      * been reported as a dual write, or is part of the program's own outbox relay.
      */
     SENDS,
+    /** The code sends a message or appends an event to our outbox, and is not a relay. */
+    PUBLISHES,
     WRITES,
     /**
      * The code writes to the database, or makes a call that may cause a write when a transaction
@@ -64,6 +68,14 @@ public final class Analysis {
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
       this(EnumSet.noneOf(Effect.class), new LinkedHashSet<>(), new LinkedHashSet<>());
+    }
+  }
+
+  /** The calls of a routine that write to the database, and those that may change data. */
+  private record Changes(List<Call> writes, List<Call> possible) {
+    Changes filter(Predicate<Call> condition) {
+      return new Changes(
+          writes.stream().filter(condition).toList(), possible.stream().filter(condition).toList());
     }
   }
 
@@ -112,7 +124,11 @@ public final class Analysis {
       transactions.addCaller(target, place);
       Effects ofTarget = effectsOf(target, depth + 1);
       effects.kinds.addAll(ofTarget.kinds);
-      ofTarget.publishes.forEach(publish -> bind(publish, place).ifPresent(effects.publishes::add));
+      boolean staysOnThread = target.scope.isAsync() && transactions.bypassesProxy(place);
+      for (Publish publish : ofTarget.publishes) {
+        bind(staysOnThread ? publish.onSameThread() : publish, place)
+            .ifPresent(effects.publishes::add);
+      }
       if (transactions.isSharedWith(target, place)) {
         isSeparate = false;
         effects.notices.addAll(ofTarget.notices);
@@ -132,10 +148,13 @@ public final class Analysis {
     if (targets.isEmpty() && Apis.raisesEvent(call)) {
       raise(place, effects.publishes, depth);
     } else if ((targets.isEmpty() || onlyStandIns) && Apis.publishes(call, caller.language)) {
-      effects.kinds.add(Effect.SENDS);
+      Collections.addAll(effects.kinds, Effect.SENDS, Effect.PUBLISHES);
       effects.publishes.add(Publish.send(Apis.topicOf(call)));
     } else if (targets.isEmpty() && Apis.mayChange(call)) {
       effects.kinds.add(Effect.MAY_CHANGE);
+    }
+    if (targets.isEmpty() && Apis.appendsEvent(call)) {
+      effects.kinds.add(Effect.PUBLISHES);
     }
     if (Apis.writes(
         call, caller.language, program.libraryTypes(caller, call), !targets.isEmpty())) {
@@ -235,8 +254,13 @@ public final class Analysis {
       if (call.scope() == routine.scope || !call.scope().isDetached()) {
         effects.notices.addAll(ofCall.notices);
       }
-      for (Publish publish : ofCall.publishes) {
-        pass(new Place(routine, call), publish, writes, changes).ifPresent(effects.publishes::add);
+      Place place = new Place(routine, call);
+      Changes beside = new Changes(writes, changes).filter(each -> routine.mayMakeBoth(call, each));
+      if (call.scope().isAsync()) {
+        effects.publishes.addAll(handOver(place, ofCall, beside));
+      } else {
+        ofCall.publishes.forEach(
+            each -> pass(place, each, beside).ifPresent(effects.publishes::add));
       }
     });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
@@ -245,7 +269,7 @@ public final class Analysis {
       // reported. But fixing it is not enough. Suppose that the transaction that raised the event
       // commits, and the program crashes before the listener runs. The message is then still lost.
       // So also count the send as a send of the routines that raise the event.
-      callsWith(Effect.SENDS, calls).stream()
+      callsWith(Effect.PUBLISHES, calls).stream()
           .findFirst()
           .ifPresent(call ->
               effects.publishes.add(
@@ -255,20 +279,38 @@ public final class Analysis {
   }
 
   /**
+   * Checks a call that runs on another thread, and returns the messages for the routine's callers.
+   * It compares each message with the changes of the starting thread, and with those of its own
+   * thread. A transaction on its own thread can only resolve the second comparison.
+   */
+  private List<Publish> handOver(Place place, Effects ofCall, Changes beside) {
+    Set<Publish> publishes = ofCall.publishes;
+    if (publishes.isEmpty() && ofCall.kinds.contains(Effect.PUBLISHES)) {
+      publishes = Set.of(Publish.send(Argument.UNKNOWN));
+    }
+    Place outside = new Place(place.routine(), place.call().in(Scope.ASYNC));
+    Changes ofStarter = beside.filter(each -> !each.scope().isAsync());
+    List<Publish> forCallers = new ArrayList<>();
+    for (Publish publish : publishes) {
+      pass(outside, publish.withChange(false), ofStarter).ifPresent(forCallers::add);
+    }
+    Changes own = beside.filter(each -> each.scope().isAsync());
+    for (Publish publish : ofCall.publishes) {
+      var _ = pass(place, publish, own);
+    }
+    return forCallers;
+  }
+
+  /**
    * Reports a dual write if the routine that publishes the message also changes data. Otherwise,
    * this method returns the message, so that the routine's callers are checked next.
    */
-  private Optional<Publish> pass(
-      Place place, Publish inner, List<Call> writes, List<Call> changes) {
+  private Optional<Publish> pass(Place place, Publish inner, Changes beside) {
     Routine routine = place.routine();
     Call call = place.call();
-    Publish publish =
-        inner.withChange(
-            inner.withChange()
-                || changes.stream().anyMatch(change -> routine.mayMakeBoth(call, change)));
+    Publish publish = inner.withChange(inner.withChange() || !beside.possible.isEmpty());
     Optional<Call> write =
-        writes.stream()
-            .filter(each -> routine.mayMakeBoth(call, each))
+        beside.writes.stream()
             .min(Comparator.comparingInt(each -> Math.abs(each.line() - call.line())));
     if (write.isPresent() || (place.isInTransaction() && publish.withChange())) {
       findings.add(new Site(place, publish, write.orElse(null)));

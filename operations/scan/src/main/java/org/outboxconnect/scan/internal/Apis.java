@@ -243,6 +243,11 @@ final class Apis {
         && !call.type().equals("OutboxEvent");
   }
 
+  /** Whether the call gives an event to our own writer. */
+  static boolean appendsEvent(Call call) {
+    return call.type().matches("(Reactive)?Outbox(Writer)?") && writesOutbox(call);
+  }
+
   static boolean isOutbox(Call call) {
     return receiverIs(OUTBOX, call) || is(OUTBOX, call.name());
   }
@@ -275,15 +280,14 @@ final class Apis {
     if (is(AFTER_COMMIT, name)) {
       return Scope.AFTER_COMMIT;
     }
-    if (name.matches("(run|supply)Async")
-        || (owner.contains("executor") && name.matches("execute|submit"))) {
-      return Scope.ASYNC;
+    if (Threads.handsOver(receiver, name)) {
+      return outer.enter(Scope.ASYNC);
     }
     boolean transaction =
         is(TRANSACTION, name)
             && !is(BROKER, receiver)
             && (!name.startsWith("execute") || owner.matches(".*(transaction|tx).*"));
-    return transaction ? Scope.TRANSACTION : outer;
+    return transaction ? outer.enter(Scope.TRANSACTION) : outer;
   }
 
   /**
@@ -295,13 +299,16 @@ final class Apis {
             "(?s).*@\\S*(TransactionalEventListener|ApplicationModuleListener|AfterCommit).*")
         || text.contains("AFTER_SUCCESS")) {
       return text.contains("BEFORE_COMMIT") ? Scope.TRANSACTION : Scope.AFTER_COMMIT;
-    } else if (text.matches("(?s).*@\\S*(Transactional|atomic|Stateless)\\b.*")) {
+    }
+    boolean isAsync = outer.isAsync() || text.matches("(?s).*@\\S*Async(hronous)?\\b.*");
+    Scope thread = isAsync ? Scope.ASYNC : Scope.PLAIN;
+    if (text.matches("(?s).*@\\S*(Transactional|atomic|Stateless)\\b.*")) {
       boolean noWrites =
           text.matches(
               "(?s).*Transactional *\\([^)]*(readOnly *= *true|SUPPORTS|NOT_SUPPORTED|NEVER|[kK]afka).*");
-      return noWrites ? Scope.PLAIN : Scope.TRANSACTION;
+      return noWrites ? thread : thread.enter(Scope.TRANSACTION);
     }
-    return text.matches("(?s).*@\\S*Async\\b.*") ? Scope.ASYNC : outer;
+    return isAsync ? thread.enter(outer) : outer;
   }
 
   /**

@@ -41,8 +41,35 @@ final class Callbacks {
       Call receiver = routine.calls.get(callback.receiver());
       List<Call> body = routine.calls.subList(callback.from(), callback.to());
       scopeOfArgument(routine, receiver, callback.argument(), 0)
+          .map(receiver.scope()::enter)
           .ifPresent(scope ->
-              body.replaceAll(call -> call.scope() == receiver.scope() ? call.in(scope) : call));
+              body.replaceAll(call ->
+                  call.in(call.scope() == receiver.scope() ? scope : scope.enter(call.scope()))));
+    }
+    List.copyOf(routine.calls).forEach(call -> addTasks(routine, call));
+  }
+
+  /**
+   * Adds a call to the method {@code run} or {@code call} of each task that a call starts on
+   * another thread. A task is an instance of one of the program's own classes.
+   */
+  private void addTasks(Routine routine, Call call) {
+    List<String> types = List.of();
+    if (call.name().equals("start") && program.types().isSubtype(call.type(), "Thread")) {
+      types = List.of(call.type());
+    } else if (call.arguments() != null
+        && Threads.handsOver(call.type() + call.receiver(), call.name())) {
+      types = call.arguments().stream().map(each -> program.typeOf(routine, each)).toList();
+    }
+    Scope scope = call.scope().enter(Scope.ASYNC);
+    for (String type : types) {
+      for (String method : List.of("run", "call")) {
+        Call task =
+            new Call(call.line(), type, type, method, scope, call.branch(), false, List.of());
+        if (program.types().declares(type) && !program.targets(routine, task).isEmpty()) {
+          routine.calls.add(task);
+        }
+      }
     }
   }
 

@@ -41,8 +41,13 @@ final class Findings {
       return place.call().scope() == Scope.AFTER_COMMIT || publish.scope() == Scope.AFTER_COMMIT;
     }
 
+    /** Whether the message is sent on another thread than the one that changes the data. */
+    boolean isAsync() {
+      return !isAfterCommit() && (place.call().scope() == Scope.ASYNC || publish.scope().isAsync());
+    }
+
     boolean isDetached() {
-      return place.call().scope().isDetached() || publish.scope().isDetached();
+      return isAfterCommit() || isAsync();
     }
   }
 
@@ -136,7 +141,8 @@ final class Findings {
     if (transaction != null) {
       rule = site.isAfterCommit() ? Rule.AFTER_COMMIT : Rule.IN_TRANSACTION;
       when =
-          (site.isAfterCommit() ? "after the commit of " : "during the transaction of ")
+          (site.isAsync() ? "on another thread " : "")
+              + (site.isAfterCommit() ? "after the commit of " : "during the transaction of ")
               + transaction;
     } else if (write != null) {
       rule = site.isAfterCommit() ? Rule.AFTER_COMMIT : Rule.BESIDE_WRITE;
@@ -216,6 +222,14 @@ final class Findings {
             : site.write() == null && !site.place().isInTransaction()
                 ? "in the transaction of the write"
                 : "in one transaction around " + transactions.methodToAnnotate(routine);
+    if (site.isAsync() && transaction != null) {
+      return "Move the send from the other thread into the transaction of %s, because a transaction on that thread commits by itself. %s"
+          .formatted(
+              transaction,
+              isListed(site)
+                  ? "Its topic is in outbox.kafka.topics."
+                  : "Call %s there.".formatted(routine.language.writeCall()));
+    }
     return isListed(site)
         ? "Its topic is in outbox.kafka.topics, so send it %s, before the commit and on the same thread."
             .formatted(where)

@@ -18,6 +18,7 @@ import com.github.javaparser.ast.expr.ClassExpr;
 import com.github.javaparser.ast.expr.Expression;
 import com.github.javaparser.ast.expr.LambdaExpr;
 import com.github.javaparser.ast.expr.LiteralStringValueExpr;
+import com.github.javaparser.ast.expr.MethodCallExpr;
 import com.github.javaparser.ast.expr.MethodReferenceExpr;
 import com.github.javaparser.ast.expr.ObjectCreationExpr;
 import com.github.javaparser.ast.nodeTypes.NodeWithAnnotations;
@@ -170,21 +171,26 @@ final class JavaReader {
     if (call != null) {
       routine.calls.add(call);
       inner = Apis.scopeOf(call.type() + call.receiver(), call.name(), scope);
+      if (inner == scope && node instanceof MethodCallExpr step && Threads.isMovedByChain(step)) {
+        inner = scope.enter(Scope.ASYNC);
+      }
     } else if (node instanceof LiteralStringValueExpr literal) {
       Apis.writtenTable(literal.getValue())
-          .ifPresent(table -> routine.calls.add(Call.sql(JavaCalls.line(node), table, branch)));
+          .ifPresent(
+              table -> routine.calls.add(Call.sql(JavaCalls.line(node), table, branch).in(scope)));
     } else if (node instanceof AssignExpr assignment && calls.mayBeStored(assignment.getTarget())) {
-      routine.calls.add(Call.assignment(JavaCalls.line(node), branch));
+      routine.calls.add(Call.assignment(JavaCalls.line(node), branch).in(scope));
     }
     IdentityHashMap<Node, Branch> blocks = JavaBranches.of(node, branch);
     for (Node child : node.getChildNodes().stream().sorted(Node.NODE_BY_BEGIN_POSITION).toList()) {
       boolean callback =
           child instanceof LambdaExpr
               || child instanceof ObjectCreationExpr
-              || child instanceof MethodReferenceExpr;
+              || child instanceof MethodReferenceExpr
+              || Threads.isListOfTasks(child);
       Scope ofChild =
           child instanceof MethodDeclaration hook
-              ? Apis.scopeOf("", hook.getNameAsString(), scope)
+              ? Apis.scopeOf("", hook.getNameAsString(), inner)
               : callback ? inner : scope;
       int from = routine.calls.size();
       collect(child, ofChild, blocks.getOrDefault(child, branch), calls, routine);

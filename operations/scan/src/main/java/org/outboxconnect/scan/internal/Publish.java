@@ -64,7 +64,7 @@ record Publish(
      * that the routine registers to run after the commit.
      */
     boolean isInTransaction() {
-      return call.scope() == Scope.TRANSACTION || routine.scope == Scope.TRANSACTION;
+      return call.scope().isTransaction() || routine.scope == Scope.TRANSACTION;
     }
 
     @Override
@@ -99,6 +99,11 @@ record Publish(
     Scope outer = place.call().scope();
     return new Publish(
         kind, outer.isDetached() ? outer : scope, place, event, topic, parameter, withChange);
+  }
+
+  /** Returns this message as it is sent if the thread does not change after all. */
+  Publish onSameThread() {
+    return new Publish(kind, Scope.PLAIN, null, event, topic, parameter, withChange);
   }
 
   Publish withChange(boolean changes) {

@@ -16,14 +16,32 @@ final class Routine {
     TRANSACTION,
     AFTER_COMMIT,
     /** The call runs on another thread, and therefore outside the caller's transaction. */
-    ASYNC;
+    ASYNC,
+    /** The call runs on another thread, in a transaction that is not the caller's. */
+    ASYNC_TRANSACTION;
+
+    /** Returns the scope of code that has the scope {@code inner}, and is started in this one. */
+    Scope enter(Scope inner) {
+      if (inner == PLAIN || this == AFTER_COMMIT) {
+        return this;
+      }
+      return isAsync() && inner == TRANSACTION ? ASYNC_TRANSACTION : inner;
+    }
+
+    boolean isAsync() {
+      return this == ASYNC || this == ASYNC_TRANSACTION;
+    }
+
+    boolean isTransaction() {
+      return this == TRANSACTION || this == ASYNC_TRANSACTION;
+    }
 
     /**
      * Whether a call in this scope runs outside the transaction that triggered it, either after the
      * commit or on another thread.
      */
     boolean isDetached() {
-      return this == AFTER_COMMIT || this == ASYNC;
+      return this == AFTER_COMMIT || isAsync();
     }
   }
 

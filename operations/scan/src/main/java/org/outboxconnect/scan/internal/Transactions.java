@@ -100,10 +100,10 @@ final class Transactions {
   }
 
   /**
-   * Whether a Spring bean calls its own method, in which case Spring ignores
-   * {@code @Transactional}.
+   * Whether a Spring bean calls its own method, in which case Spring ignores {@code @Transactional}
+   * and {@code @Async}.
    */
-  private boolean bypassesProxy(Place caller) {
+  boolean bypassesProxy(Place caller) {
     return caller.call().receiver().isEmpty()
         && types.importsFrom(caller.routine().path, "org.springframework.");
   }
