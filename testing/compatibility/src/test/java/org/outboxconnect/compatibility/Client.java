@@ -11,6 +11,9 @@ public interface Client extends ReleasedClassLoader.Adapter {
 
   String CONSUMER = "shipping";
 
+  /** In place of a write mode, this selects the writer of the one-table setup. */
+  String ONE_TABLE = "ONE_TABLE";
+
   /** The consumer's handler fails on this payload; the handler of the redrive does not. */
   String POISON = "{\"poison\": true}";
 

@@ -57,11 +57,10 @@ public final class ClientAdapter implements Client {
   }
 
   private static OutboxWriter writer(String table, String mode) {
-    return OutboxWriter.builder()
-        .table(table)
-        .mode(OutboxMode.valueOf(mode))
-        .traceContext(() -> TRACE)
-        .build();
+    OutboxWriter.Builder builder = OutboxWriter.builder().table(table).traceContext(() -> TRACE);
+    return mode.equals(ONE_TABLE)
+        ? builder.oneTable().build()
+        : builder.mode(OutboxMode.valueOf(mode)).build();
   }
 
   @Override

@@ -42,12 +42,10 @@ class DiagnosisAgreementIT {
   private static LiveMonitor releasedMonitor;
 
   /**
-   * The released facts that the changelog lists as removed, and a slot's lag, which the monitor
-   * knows only if the staging happens to leave the slot at the end of the WAL.
+   * The facts that may differ between two runs: the schema's version, and a slot's lag, which the
+   * monitor knows only if the staging happens to leave the slot at the end of the WAL.
    */
-  private static final Pattern REMOVED =
-      Pattern.compile(
-          "\\.schema_version=|safety_copies|kept_rows|oldest_kept_age|unfinished_check|lag_seconds|]\\.fallback");
+  private static final Pattern VARYING = Pattern.compile("\\.schema_version=|lag_seconds");
 
   /** The outputs of one version of the three tools. */
   private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {
@@ -153,7 +151,7 @@ class DiagnosisAgreementIT {
     if (situation.kind != null) {
       assertThat(finds(earlier.monitor, situation.kind))
           .as("%s: the released monitor finds it, in %s", situation, earlier.monitor.text())
-          .isEqualTo(!situation.isNewToMonitor);
+          .isTrue();
     }
   }
 
@@ -204,7 +202,7 @@ class DiagnosisAgreementIT {
     Set<String> facts = today.facts();
     List<String> lost =
         earlier.facts().stream()
-            .filter(fact -> !facts.contains(fact) && !REMOVED.matcher(fact).find())
+            .filter(fact -> !facts.contains(fact) && !VARYING.matcher(fact).find())
             .toList();
     softly
         .assertThat(

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.outboxconnect.schema.SchemaScripts;
@@ -99,8 +100,10 @@ final class Installation {
   void upgrade() throws Exception {
     List<String> roles = producerAdmin.column(OWNER_ROLES);
     migrate(consumerMigrator, "inbox", SchemaScripts.INBOX);
-    assertThatThrownBy(() -> migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX))
-        .hasMessageContaining("outboxctl install");
+    if (!release.keepsRows()) {
+      assertThatThrownBy(() -> migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX))
+          .hasMessageContaining("outboxctl install");
+    }
     Outboxctl.Result result = install();
     assertThat(result.exitCode()).as("install: %s", result).isZero();
     assertUpgraded();
@@ -129,9 +132,11 @@ final class Installation {
     assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
   }
 
-  int nextOutboxVersion() {
+  List<Integer> pendingOutboxVersions() {
     Flyway flyway = flyway(producerMigrator, "outbox", MIGRATIONS + "outbox").load();
-    return flyway.info().pending()[0].getVersion().getMajor().intValue();
+    return Stream.of(flyway.info().pending())
+        .map(migration -> migration.getVersion().getMajor().intValue())
+        .toList();
   }
 
   void applyNextOutboxMigration() {

@@ -49,11 +49,6 @@ class JavaApiIT {
   private static final String ABSENT_LIBRARIES =
       "(io.debezium|io.micrometer.tracing|io.r2dbc|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
 
-  /**
-   * It has lost its metrics, as the changelog says. The upgrade tests start a connector with it.
-   */
-  private static final String ONLY_FOR_CONNECTOR_FILES = "org.outboxconnect.smt.OutboxMessage";
-
   private static final List<JavaApi.Type> STABLE =
       JavaApi.types(Current.path("")).stream().filter(JavaApi.Type::isStable).toList();
 
@@ -82,7 +77,6 @@ class JavaApiIT {
         api.stream()
             .filter(type -> !type.isBinaryCompatible() || !type.isSourceCompatible())
             .filter(type -> !hasOnlyNewOptionalElements(type))
-            .filter(type -> !type.getFullyQualifiedName().equals(ONLY_FOR_CONNECTOR_FILES))
             .toList();
 
     assertThat(api).as("listed types in %s", released).isNotEmpty();

@@ -25,11 +25,6 @@ final class OutboxctlOutput {
   /** They describe one run, and so may differ between two. */
   private static final Set<String> OPTIONAL = Set.of("messages", "warnings");
 
-  /** The paths of the fields that the changelog lists as removed. */
-  private static final List<String> REMOVED =
-      List.of(
-          "outboxes[].fallback", "outboxes[].delivered_until", "restored_copies", "safety_copies");
-
   private static final int UNREACHABLE = 3;
 
   private final Outboxctl released;
@@ -52,7 +47,6 @@ final class OutboxctlOutput {
     record("findings[].", "doctor");
     record("outbox", "install --yes --outbox outbox");
     record("test_event.id", "install --yes --outbox outbox --test-event");
-    // The changelog says that recover now exits with 1 unless it can identify the connector.
     record("findings", "recover --dry-run --outbox outbox --connector " + connector);
     record("results[].rows", "cleanup --yes");
     recordWithTable("totals[].", "audit --outbox mail_events");
@@ -96,12 +90,7 @@ final class OutboxctlOutput {
 
   private void recordWithTable(String field, String command) throws Exception {
     record(field, command);
-    // The changelog lists the renamed column.
-    tables.put(
-        command,
-        columns(whenReachable(released, command)).stream()
-            .map(name -> name.replace("FALLBACK", "PENDING"))
-            .toList());
+    tables.put(command, columns(whenReachable(released, command)));
   }
 
   /** The released output must have {@code field}, which proves that the command found data. */
@@ -122,7 +111,6 @@ final class OutboxctlOutput {
       Outboxctl.Result after = whenReachable(current, command);
       Set<String> lost = fields(before.getValue());
       lost.removeAll(fields(after));
-      lost.removeIf(field -> REMOVED.stream().anyMatch(field::startsWith));
       softly
           .assertThat(lost)
           .as("fields that [%s] has lost [Hint: add fields, and keep the released ones]", command)
@@ -130,8 +118,7 @@ final class OutboxctlOutput {
       softly
           .assertThat(after.exitCode())
           .as("exit code of [%s] %s", command, after)
-          // The changelog says that audit now exits with 1 for the parked event.
-          .isEqualTo(command.startsWith("audit") ? 1 : before.getValue().exitCode());
+          .isEqualTo(before.getValue().exitCode());
     }
     for (Map.Entry<String, List<String>> before : tables.entrySet()) {
       softly

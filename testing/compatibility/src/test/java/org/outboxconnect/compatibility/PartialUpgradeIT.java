@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 @Tag("extended")
 class PartialUpgradeIT {
 
-  private static final Release RELEASE = Release.LATEST;
+  /** The last release whose events an upgrade converts. */
+  private static final Release CONVERTED = Release.V0_8_0;
 
   /** The first migration that refuses until the stored events are converted. */
   private static final int NEEDS_CONVERSION = 37;
@@ -25,23 +26,40 @@ class PartialUpgradeIT {
     }
   }
 
-  /** The starter applies the migrations that it can while the released plugin is running. */
+  /** The starter applies the migrations while the released plugin is running. */
   @Test
-  void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
-    runRelease();
+  void should_keep_delivering_if_the_database_is_upgraded_before_the_plugin() throws Exception {
+    runRelease(Release.LATEST);
+    migrateUnderLoad(Integer.MAX_VALUE);
+    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+    pipeline.awaitFlow();
+
+    pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
+
+    assertAllDeliveredInOrder();
+  }
+
+  @Test
+  void should_keep_delivering_if_the_plugin_is_upgraded_before_the_database() throws Exception {
+    runRelease(Release.LATEST);
     pipeline.writers.startLoad();
+    pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
     pipeline.awaitFlow();
-    while (pipeline.databases.nextOutboxVersion() < NEEDS_CONVERSION) {
-      pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
-      pipeline.awaitFlow();
-      pipeline.databases.runHousekeeping();
-      pipeline.relays.restartOneOfEachKind();
-    }
-    pipeline.awaitFlow();
+
+    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+
+    assertAllDeliveredInOrder();
+  }
+
+  @Test
+  void should_lose_nothing_if_the_events_are_converted_before_the_plugin_is_upgraded()
+      throws Exception {
+    runRelease(CONVERTED);
+    migrateUnderLoad(NEEDS_CONVERSION);
 
     StoredConnectors connectors = pipeline.relays.shutDown();
     pipeline.writers.atFullRate(pipeline.databases::upgrade);
-    pipeline.relays.restartOn(Worker.released(RELEASE), connectors);
+    pipeline.relays.restartOn(Worker.released(CONVERTED), connectors);
     awaitPolledEvents();
     pipeline.databases.runHousekeeping();
     pipeline.relays.restartOneOfEachKind();
@@ -53,8 +71,8 @@ class PartialUpgradeIT {
   }
 
   @Test
-  void should_wait_for_install_if_the_plugin_is_upgraded_before_the_database() throws Exception {
-    runRelease();
+  void should_wait_for_the_conversion_if_the_plugin_is_upgraded_first() throws Exception {
+    runRelease(CONVERTED);
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
     pipeline.writers.startLoad();
     awaitPolledEvents();
@@ -67,12 +85,25 @@ class PartialUpgradeIT {
     assertAllDeliveredInOrder();
   }
 
-  private void runRelease() throws Exception {
-    RELEASE.assumeBuilt();
-    pipeline = new Pipeline(RELEASE, Worker.released(RELEASE));
+  private void runRelease(Release release) throws Exception {
+    release.assumeBuilt();
+    pipeline = new Pipeline(release, Worker.released(release));
     pipeline.databases.installRelease();
     pipeline.databases.createReleasedSlots();
     pipeline.relays.create();
+  }
+
+  /** Applies the migrations before {@code end} one by one. Events must arrive after each. */
+  private void migrateUnderLoad(int end) throws Exception {
+    pipeline.writers.startLoad();
+    pipeline.awaitFlow();
+    while (pipeline.databases.pendingOutboxVersions().stream().anyMatch(version -> version < end)) {
+      pipeline.writers.atFullRate(pipeline.databases::applyNextOutboxMigration);
+      pipeline.awaitFlow();
+      pipeline.databases.runHousekeeping();
+      pipeline.relays.restartOneOfEachKind();
+    }
+    pipeline.awaitFlow();
   }
 
   private void awaitPolledEvents() throws Exception {

@@ -36,7 +36,7 @@ final class Relays {
     cdc =
         cdcConnectors(
             this::released,
-            "outbox-cdc-wal-message.json",
+            release.keepsRows() ? "outbox-cdc.json" : "outbox-cdc-wal-message.json",
             release == Release.V0_1_0 ? Relays::listingTable : (outbox, file) -> file);
     polling =
         withExplicitTopic(Outbox.POLLED, released("outbox-polling.json"))

@@ -32,7 +32,9 @@ enum Release {
   /** Retries parked events automatically, and its restart requests carry their history. */
   V0_7_0,
   /** Adds the one-table setup. */
-  V0_8_0;
+  V0_8_0,
+  /** Keeps each row until Kafka has its event, and so has pending rows and baselines. */
+  V0_9_0;
 
   static final Release LATEST = values()[values().length - 1];
 
@@ -54,6 +56,11 @@ enum Release {
 
   boolean isAtLeast(Release other) {
     return compareTo(other) >= 0;
+  }
+
+  /** Whether a transient event has a row until Kafka has it. Otherwise an upgrade converts it. */
+  boolean keepsRows() {
+    return isAtLeast(V0_9_0);
   }
 
   /** Skips the calling test if the script finds no git history. */

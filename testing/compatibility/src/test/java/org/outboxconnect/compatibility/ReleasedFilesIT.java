@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,16 +17,6 @@ class ReleasedFilesIT {
   /** Build files, tests, the chart's templates and the schema dump, which users do not name. */
   private static final String PRIVATE =
       "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
-
-  /** The changelog has an upgrade step for each of these files. */
-  private static final Set<String> WITHDRAWN =
-      Set.of(
-          "outbox-cdc-partitioned.json",
-          "outbox-cdc-wal-message.json",
-          "outbox-debezium.json",
-          "recovery/repair_slot.sql",
-          "recovery/resend.sql",
-          "recovery/retire_slot.sql");
 
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {
@@ -41,9 +30,7 @@ class ReleasedFilesIT {
 
   private static void assertNamesAreKept(Release release, String folder) throws IOException {
     List<String> released =
-        release.files(folder).stream()
-            .filter(file -> !file.matches(PRIVATE) && !WITHDRAWN.contains(file))
-            .toList();
+        release.files(folder).stream().filter(file -> !file.matches(PRIVATE)).toList();
 
     assertThat(released).isNotEmpty();
     assertThat(released)

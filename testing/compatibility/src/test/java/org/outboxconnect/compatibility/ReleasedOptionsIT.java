@@ -1,7 +1,6 @@
 package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -33,24 +32,6 @@ class ReleasedOptionsIT {
   private static final Pattern WORDS =
       Pattern.compile(" +local (commands|flag_opts|arg_opts|\\w+_args)=([^#]*)(?:# (\\S+).*)?");
 
-  /** The unsafe defaults of the release, each of which has an upgrade step in the changelog. */
-  private static final Set<String> CHANGED_DEFAULTS =
-      Set.of(
-          "outbox.kafka.outside-transaction defaults to \"warn\"",
-          "outbox.strict defaults to false");
-
-  /** The options of deleted mechanisms, each of which has an upgrade step in the changelog. */
-  private static final Set<String> REMOVED_OPTIONS =
-      Set.of(
-          "outboxctl_audit arg_opts --wait",
-          "outboxctl_config_render --preset debezium",
-          "outboxctl_config_render --preset wal-message",
-          "outboxctl_install --preset debezium",
-          "outboxctl_install --preset wal-message",
-          "outboxctl_install arg_opts --copy-after",
-          "outboxctl_recover flag_opts --delete-resent",
-          "outboxctl_recover flag_opts --no-connector");
-
   private final Release release = Release.LATEST;
 
   @BeforeEach
@@ -68,8 +49,6 @@ class ReleasedOptionsIT {
             "outboxctl_install flag_opts --print-sql",
             "outboxctl_install arg_opts --relay",
             "outboxctl_install --relay polling");
-    assertThat(released).containsAll(REMOVED_OPTIONS);
-    released.removeAll(REMOVED_OPTIONS);
     assertKept(released, outboxctlOptions(Current.outboxctlJar()));
   }
 
@@ -78,8 +57,6 @@ class ReleasedOptionsIT {
     Set<String> released = starterProperties(release.jar(STARTER));
 
     assertThat(released).contains("outbox.housekeeping.retention defaults to \"7d\"");
-    assertThat(released).containsAll(CHANGED_DEFAULTS);
-    released.removeAll(CHANGED_DEFAULTS);
     assertKept(released, starterProperties(Current.jar(STARTER)));
   }
 
@@ -98,9 +75,7 @@ class ReleasedOptionsIT {
 
     assertThat(current.restrictionsBeyond(released))
         .as("values.schema.json rejects released values [Hint: only relax it]")
-        .singleElement(STRING) // The preset wal-message has an upgrade step in the changelog.
-        .startsWith(".connector.preset has the new rule enum=")
-        .contains("low-latency", "high-throughput", "exactly-once", "direct", "no-overrides");
+        .isEmpty();
   }
 
   private static void assertKept(Set<String> released, Set<String> current) {

@@ -30,7 +30,6 @@ final class Situation {
   /** Their words for it, if it ends the command and so has no rule. */
   @Nullable String words;
 
-  boolean isNewToMonitor;
   String thresholds = "";
   Step meanwhile = scene -> {};
 
@@ -45,10 +44,8 @@ final class Situation {
     return new Situation(name, Scene::installCdc);
   }
 
-  /** The monitor now counts the rows that stay in this table, so that probe has a result. */
   static Situation oneTable(String name) {
-    return new Situation("one table, " + name, Scene::installOneTable)
-        .noLonger("monitor.servers[].look.probes[waiting_rows].unknown");
+    return new Situation("one table, " + name, Scene::installOneTable);
   }
 
   static Situation sqlite(String name) {
@@ -93,27 +90,9 @@ final class Situation {
     return this;
   }
 
-  /** Declares that the released monitor does not find the condition. */
-  Situation newToMonitor() {
-    isNewToMonitor = true;
-    return this;
-  }
-
   Situation showing(String... facts) {
     shown.addAll(List.of(facts));
     return this;
-  }
-
-  /** Declares that the condition was critical in the release, and no longer loses events. */
-  Situation onlyWarning() {
-    return showing("check=WARNING")
-        .noLonger(
-            "check=CRITICAL",
-            "doctor.findings[outbox-problem].severity=error",
-            "metric outbox_finding_severity",
-            "metric outbox_slot_severity",
-            "monitor.findings[%s].severity=critical".formatted(kind.label()),
-            "monitor.slots[");
   }
 
   Situation noLonger(String... beginnings) {

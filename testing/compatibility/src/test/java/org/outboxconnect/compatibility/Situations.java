@@ -16,9 +16,6 @@ final class Situations {
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
 
-  /** The released doctor reported an inactive slot before its events were late. */
-  private static final String INACTIVE_AT_ONCE = "doctor.findings[slot-inactive]";
-
   private Situations() {}
 
   static Stream<Situation> all() {
@@ -32,7 +29,7 @@ final class Situations {
         .flatMap(List::stream);
   }
 
-  /** The situations with several parts, in which the released commands miss the fault. */
+  /** The situations with several parts. */
   private static List<Situation> mixed() {
     Situation.Step stopSecond = scene -> scene.connect.setStates("second", "STOPPED", "UNASSIGNED");
     return List.of(
@@ -79,8 +76,7 @@ final class Situations {
         cdc("publish error ten seconds ago")
             .after(
                 "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
-            .is(Condition.PUBLISH_ERRORS)
-            .noLonger("status.exit=0", "doctor.exit=0"),
+            .is(Condition.PUBLISH_ERRORS),
         cdc("parked event")
             .after(
                 """
@@ -111,8 +107,11 @@ final class Situations {
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
             .is(Condition.SLOT_MISSING)
-            .onlyWarning(),
-        cdc("slot lost").after(Situations::invalidateSlot).is(Condition.SLOT_LOST).onlyWarning(),
+            .showing("check=WARNING"),
+        cdc("slot lost")
+            .after(Situations::invalidateSlot)
+            .is(Condition.SLOT_LOST)
+            .showing("check=WARNING"),
         cdc("slot inactive for ten minutes")
             .after(Scene::disconnectFromSlot)
             .after(behind("10 minutes"))
@@ -120,15 +119,14 @@ final class Situations {
         cdc("publication without inserts")
             .after("ALTER PUBLICATION outbox SET (publish = 'update')")
             .is(Condition.PUBLICATION_WRONG)
-            .onlyWarning(),
+            .showing("check=WARNING"),
         cdc("publication without the heartbeat table")
             .after("ALTER PUBLICATION outbox DROP TABLE outbox_heartbeat")
             .is(Condition.NEEDS_REPAIR),
         oneTable("slot inactive")
             .after(Scene::disconnectFromSlot)
             .withThresholds("inactive-warning: 1s")
-            .is(Condition.NO_CONSUMER)
-            .noLonger("doctor.findings[slot-inactive].severity=warning"),
+            .is(Condition.NO_CONSUMER),
         oneTable("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
@@ -141,8 +139,7 @@ final class Situations {
         cdc("only synchronous standby down")
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
             .is(Condition.STANDBY_BLOCKS_COMMITS)
-            .showing("check=CRITICAL")
-            .noLonger("doctor.exit=0"),
+            .showing("check=CRITICAL"),
         cdc("standby that holds the slot back")
             .after("SELECT pg_create_physical_replication_slot('replica', true)")
             .after(scene -> scene.set("synchronized_standby_slots", "replica"))
@@ -154,8 +151,7 @@ final class Situations {
             .after(Situations::pinWal)
             .repeating(Scene::beat)
             .withThresholds("confirm-flat: 2s, waiting-warning: 1m, transaction-warning: 2s")
-            .is(Condition.TRANSACTION_PINNED)
-            .noLonger("status.exit=0", "doctor.exit=0"));
+            .is(Condition.TRANSACTION_PINNED));
   }
 
   private static List<Situation> connectors() {
@@ -167,18 +163,15 @@ final class Situations {
             .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
             .after(Scene::disconnectFromSlot)
             .is(Condition.CONNECTOR_STOPPED)
-            .noLonger(INACTIVE_AT_ONCE)
             .showing("check=WARNING"),
         cdc("task failed")
             .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
             .after(Scene::disconnectFromSlot)
-            .is(Condition.TASK_FAILED)
-            .noLonger(INACTIVE_AT_ONCE),
+            .is(Condition.TASK_FAILED),
         cdc("connector missing")
             .after(scene -> scene.connect.delete())
             .after(Scene::disconnectFromSlot)
-            .is(Condition.CONNECTOR_MISSING)
-            .noLonger(INACTIVE_AT_ONCE),
+            .is(Condition.CONNECTOR_MISSING),
         cdc("Connect unreachable")
             .after(scene -> scene.connect.stopAnswering())
             .is(Condition.CONNECT_UNREACHABLE)
@@ -195,8 +188,7 @@ final class Situations {
         sqlite("publish error ten seconds ago")
             .after(
                 "REPLACE INTO outbox_state (id, publish_errors, last_error, last_error_at) VALUES (1, 1, 'TimeoutException', (unixepoch() - 10) * 1000000)")
-            .is(Condition.PUBLISH_ERRORS)
-            .noLonger("status.exit=0", "doctor.exit=0"),
+            .is(Condition.PUBLISH_ERRORS),
         sqlite("relay behind")
             .after(
                 """

@@ -74,7 +74,9 @@ abstract class UpgradeIT {
     }
     StoredConnectors connectors = relays.shutDown();
     waitingRecords = hasExplicitTopics() ? writers.produce() : List.of();
-    if (hasHeldEvents()) {
+    if (release.keepsRows()) {
+      leavePendingRows();
+    } else if (hasHeldEvents()) {
       spillWithRelease();
     }
     migrateUnderLoad();
@@ -135,6 +137,18 @@ abstract class UpgradeIT {
     assertThat(relays.areOfOutboxCdcSource(releasedOffsets))
         .as("OutboxCdcSource has stored %s", releasedOffsets)
         .isEqualTo(release != Release.V0_1_0);
+  }
+
+  /** Leaves pending rows that a slot still carries, and others whose slot has been dropped. */
+  private void leavePendingRows() throws Exception {
+    writers.writeToAll();
+    Database producer = databases.producerAdmin;
+    producer.execute("SELECT pg_drop_replication_slot('%s')".formatted(Outbox.CUSTOM.slot));
+
+    assertThat(producer.column("SELECT slot_name FROM pg_replication_slots"))
+        .containsExactlyInAnyOrder("outbox", "shipments_2_0", "shipments_2_1");
+    assertThat(producer.column("SELECT DISTINCT slot_name FROM outbox_baselines"))
+        .containsExactlyInAnyOrder("outbox", "invoices", "shipments_2_0", "shipments_2_1");
   }
 
   /** Leaves events of every write mode that are no longer in their slots. */
@@ -418,7 +432,7 @@ abstract class UpgradeIT {
   }
 
   private boolean hasSafetyCopies() {
-    return release.isAtLeast(Release.V0_6_0);
+    return release.isAtLeast(Release.V0_6_0) && !release.keepsRows();
   }
 
   private boolean hasHeldEvents() {
