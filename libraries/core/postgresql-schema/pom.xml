@@ -86,6 +86,7 @@
           <include>install/*.sql</include>
           <include>migrations/**/*.sql</include>
           <include>admin/*.sql</include>
+          <include>one-table/*.sql</include>
           <include>upgrade/*.sql</include>
         </includes>
       </resource>

@@ -106,6 +106,21 @@ final class Backups {
     }
   }
 
+  /** Does the same for the new table of a one-table setup. Call it after that table's step. */
+  void planOneTable(String schema, String table, Set<String> writers) {
+    for (DumpRole role : dumpers) {
+      String grant = "GRANT SELECT ON %s TO %s".formatted(table, role.name());
+      if (role.ownsDatabase() && writers.equals(Set.of(owner))) {
+        plan.sql(
+            "Let %s, which owns the database, read %s, so that its pg_dump keeps working"
+                .formatted(role.name(), table),
+            List.of(grant + ";"));
+      } else {
+        plan.context().output().warning(role.warningOfNew(new DumpRole.Relation(schema, table)));
+      }
+    }
+  }
+
   private void plan(Migrations part, boolean isOwnersAlone, String grant) {
     for (DumpRole role : dumpers) {
       if (role.ownsDatabase() && isOwnersAlone) {

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
@@ -59,8 +60,11 @@ final class Deployment {
     this.worker = new Worker(context, target.relay());
     this.all = context.connect().connectors();
     defaults.putAll(ConnectorOptions.addressOf(context.database()));
+    Predicate<Connector> hasAddress = options.hasWorkerAddress(context.database());
     Readers found =
-        Readers.of(context, target.planned(), all, options.hasWorkerAddress(context.database()));
+        options.isOneTable
+            ? Readers.ofOneTable(context, target.planned(), all, hasAddress)
+            : Readers.of(context, target.planned(), all, hasAddress);
     if (move != null) {
       found = new Readers(List.of(move.connector()), List.of());
     }
@@ -127,7 +131,9 @@ final class Deployment {
             "delete it if it is the previous relay; otherwise choose other names with --name");
       }
     }
-    if (move == null && target.relay() == Relay.CDC) {
+    if (options.isOneTable) {
+      requireOnlyOneTableConnectors();
+    } else if (move == null && target.relay() == Relay.CDC) {
       requireNoOneTableConnector();
     }
     requireNameIsHonored();
@@ -152,7 +158,18 @@ final class Deployment {
       throw CommandException.refused(
           "Slot [%s] belongs to the one-table connector %s"
               .formatted(target.planned().slot(), found),
-          "to move that connector, name its table with --adopt");
+          "to move that connector to the full installation, name its table with --adopt; to keep that setup, add --one-table");
+    }
+  }
+
+  private void requireOnlyOneTableConnectors() {
+    for (Connector each : existing) {
+      if (!each.model().isOneTable()) {
+        throw CommandException.refused(
+            "Connector [%s] reads slot [%s], but its class is not OneTableOutboxSource"
+                .formatted(each, target.planned().slot()),
+            "to keep that connector, omit --connect; otherwise " + Target.OTHER_NAME);
+      }
     }
   }
 

@@ -45,6 +45,11 @@ final class Grantees {
     return Stream.concat(writers.stream(), inserters.stream()).collect(Collectors.toSet());
   }
 
+  /** Whether an option names a role for which the one-table setup has no privileges. */
+  boolean needsFullInstallation() {
+    return !housekeepers.isEmpty() || !inserters.isEmpty();
+  }
+
   void requireExisting(PostgresDatabase database, List<String> consumers) throws SQLException {
     for (String role :
         Stream.of(writers, inserters, housekeepers, consumers).flatMap(List::stream).toList()) {

@@ -102,7 +102,7 @@ final class InboxSetup {
    * has that privilege. An unnecessary grant is avoided because it would stay on the user's schema
    * after the inbox is removed.
    */
-  private static String usage(Plan plan, String schema, String role) throws SQLException {
+  static String usage(Plan plan, String schema, String role) throws SQLException {
     return plan.context()
             .database()
             .holds(

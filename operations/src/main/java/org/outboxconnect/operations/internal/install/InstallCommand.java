@@ -39,6 +39,7 @@ import picocli.CommandLine.Option;
     description = {
       "Install or upgrade an outbox and its relay, or an inbox.",
       "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect and --bootstrap-server it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
+      "With --one-table, it runs schema/one-table/outbox.sql and repair.sql instead, and posts outbox-one-table.json. The table goes into --schema, or else the first schema of the search path, and --writer names the service's role. Name an existing table with --outbox.",
       "An upgrade from 0.8.0 or older stops the CDC connectors, moves the undelivered events into the outbox tables, replaces the slots, and resumes the connectors. Without --connect, stop them first. Writers keep running. If it is interrupted, run it again.",
       "A new installation goes into the schema outbox_connect, and an existing one stays where it is. If the database has several, name yours with --schema.",
       "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter. With --adopt, so does the connector of a one-table setup."
@@ -57,6 +58,7 @@ public final class InstallCommand extends Subcommand {
   private boolean storesPassword;
 
   @Mixin private Grantees grantees = new Grantees();
+  @Mixin private MonitorLogin monitor = new MonitorLogin();
   @Mixin private InboxSetup inbox = new InboxSetup();
 
   @Option(
@@ -103,6 +105,11 @@ public final class InstallCommand extends Subcommand {
   protected ExitCode runOnPostgres(Context context) throws Exception {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     checkInput(context.database());
+    RelaySetup relay =
+        new RelaySetup(control, options, adoption, printSql, storesPassword, testEvent);
+    if (options.isOneTable) {
+      return installOneTable(context, relay);
+    }
     if (context.hasConnect() && !printSql) {
       adoption.findMove(control, options);
     }
@@ -127,13 +134,8 @@ public final class InstallCommand extends Subcommand {
     }
     OutboxSetup setup =
         outbox == null ? null : new OutboxSetup(plan, control, outbox, options, adoption, printSql);
-    RelaySetup relay =
-        new RelaySetup(control, options, adoption, printSql, storesPassword, testEvent);
     boolean isComplete = setup == null || planOutbox(plan, setup, backups, relay);
-    boolean applied = !printSql && change.apply(plan);
-    if (printSql) {
-      context.output().verbatim(plan.script());
-    }
+    boolean applied = applyOrPrint(plan);
     if (setup != null && !isComplete) {
       throw setup.refusal();
     }
@@ -146,9 +148,44 @@ public final class InstallCommand extends Subcommand {
     return applied && relay.hasSkippedRequestedEvent() ? ExitCode.FINDINGS : ExitCode.OK;
   }
 
+  private ExitCode installOneTable(Context context, RelaySetup relay) throws Exception {
+    Plan plan = new Plan(context);
+    OneTableTarget chosen = OneTableTarget.choose(context, options);
+    checkServer(context, chosen.target(), relay);
+    OneTableSetup setup = new OneTableSetup(plan, chosen);
+    setup.plan(grantees.writing(), printSql);
+    monitor.plan(plan, null, options.platform, printSql);
+    relay.planOneTable(plan, chosen.target());
+    if (!applyOrPrint(plan)) {
+      return ExitCode.OK;
+    }
+    setup.report();
+    return relay.hasSkippedRequestedEvent() ? ExitCode.FINDINGS : ExitCode.OK;
+  }
+
+  /** Returns whether the plan was applied. */
+  private boolean applyOrPrint(Plan plan) throws Exception {
+    if (printSql) {
+      plan.context().output().verbatim(plan.script());
+      return false;
+    }
+    return change.apply(plan);
+  }
+
   private void checkInput(PostgresDatabase database) throws SQLException {
-    if (inbox.isAlone
+    if (options.isOneTable
+        && (inbox.isRequested
+            || inbox.isAlone
+            || !inbox.consumers.isEmpty()
+            || adoption.isRequested()
+            || grantees.needsFullInstallation()
+            || sharesRoles)) {
+      throw CommandException.usage(
+          "--one-table installs no inbox, adoption or group role",
+          "name the service's role with --writer, and install an inbox separately with --inbox-only");
+    } else if (inbox.isAlone
         && (options.relay != null
+            || monitor.isRequested()
             || options.table != null
             || adoption.isRequested()
             || !grantees.writing().isEmpty()
@@ -184,12 +221,7 @@ public final class InstallCommand extends Subcommand {
     Context context = plan.context();
     Migrations migrations = setup.migrations;
     Target target = setup.target;
-    ServerCheck.requireOutboxSupport(context.database(), target, options.platform, printSql);
-    if (!target.inUse()) {
-      relay
-          .render(target, ConnectorOptions.addressOf(context.database()))
-          .forEach(Rendered::requireUsableNames);
-    }
+    checkServer(context, target, relay);
     if (!context.hasConnect()
         && target.takesLeftoverSlot(context.database())
         && !target.planned().slots(context.database(), "active").isEmpty()) {
@@ -197,10 +229,6 @@ public final class InstallCommand extends Subcommand {
           "Something reads slot [%s], and only its connector shows whose it is"
               .formatted(target.planned().slot()),
           "add --connect, or stop that reader");
-    }
-    if (target.relay() == Relay.CDC) {
-      ServerRisks.beforeInstall(context.database())
-          .forEach(risk -> context.output().warning(risk.message()));
     }
     Roles roles = setup.planTables(adoption, sharesRoles);
     if (!printSql) {
@@ -214,8 +242,23 @@ public final class InstallCommand extends Subcommand {
     setup.planRepairs();
     backups.planOutbox(migrations, roles, grantees.writing());
     grantees.plan(plan, roles);
+    monitor.plan(plan, roles, options.platform, printSql);
     relay.plan(plan, setup, roles);
     return true;
+  }
+
+  /** Refuses a server or a name with which the relay cannot work, and warns of risks. */
+  private void checkServer(Context context, Target target, RelaySetup relay) throws SQLException {
+    ServerCheck.requireOutboxSupport(context.database(), target, options.platform, printSql);
+    if (!target.inUse()) {
+      relay
+          .render(target, ConnectorOptions.addressOf(context.database()))
+          .forEach(Rendered::requireUsableNames);
+    }
+    if (target.relay() == Relay.CDC) {
+      ServerRisks.beforeInstall(context.database())
+          .forEach(risk -> context.output().warning(risk.message()));
+    }
   }
 
   private void requireInboxPrivileges(PostgresDatabase database, Migrations inboxes)

@@ -35,6 +35,11 @@ final class Login {
 
   static final String VARIABLE = "OUTBOX_DB_PASSWORD";
   static final String COMMENT = "Created by outboxctl for database %s.";
+
+  /** It differs, because {@code uninstall} drops the roles that have {@link #COMMENT}. */
+  private static final String ONE_TABLE_COMMENT =
+      "Created by outboxctl for the one-table setup of database %s.";
+
   private static final String REPLACEABLE = " outboxctl may replace its password.";
 
   static final String HAS_ROLE =
@@ -47,7 +52,7 @@ final class Login {
   private final PostgresDatabase database;
   private final ConnectorOptions options;
   private final Relay relay;
-  private final Roles roles;
+  private final @Nullable Roles roles;
   private final boolean isApplied;
   private String role = "";
   private boolean setsPassword;
@@ -55,10 +60,12 @@ final class Login {
   /**
    * Prepares to add the steps for a login role to a plan.
    *
+   * @param roles the installation's group roles; null for the one-table setup, which has none
    * @param isApplied false if the plan is only printed as a script for a DBA to run. The privileges
    *     of the current role are then not checked, because the DBA has different privileges.
    */
-  Login(Plan plan, ConnectorOptions options, Relay relay, Roles roles, boolean isApplied) {
+  Login(
+      Plan plan, ConnectorOptions options, Relay relay, @Nullable Roles roles, boolean isApplied) {
     this.plan = plan;
     this.database = plan.context().database();
     this.options = options;
@@ -103,6 +110,12 @@ final class Login {
   }
 
   private List<String> existingRoles() throws SQLException {
+    if (roles == null) {
+      String name = chooseRole(null);
+      return isOwn(requireNonNullElse(database.text(COMMENT_OF, name), ""))
+          ? List.of(name)
+          : List.of();
+    }
     return database.texts(
         "SELECT rolname FROM pg_roles WHERE shobj_description(oid, 'pg_authid') IN (?, ?) AND pg_has_role(oid, to_regrole(?), 'USAGE')",
         comment(true),
@@ -126,10 +139,10 @@ final class Login {
     if (name == null) {
       name = options.identifier(relay) + "_connector";
       String comment = requireNonNullElse(database.text(COMMENT_OF, name), "");
-      if (comment.startsWith(COMMENT.replace("%s.", "")) && !isOwn(comment)) {
+      if (comment.startsWith("Created by outboxctl for ") && !isOwn(comment)) {
         name =
             "outbox_connector"
-                + (roles.suffix().isEmpty()
+                + (roles == null || roles.suffix().isEmpty()
                     ? "_" + Roles.word(database.url().database())
                     : roles.suffix());
       }
@@ -211,7 +224,8 @@ final class Login {
   }
 
   private String comment(boolean replaceable) {
-    return COMMENT.formatted(database.url().database()) + (replaceable ? REPLACEABLE : "");
+    String comment = roles == null ? ONE_TABLE_COMMENT : COMMENT;
+    return comment.formatted(database.url().database()) + (replaceable ? REPLACEABLE : "");
   }
 
   private static String randomPassword() {
@@ -236,7 +250,7 @@ final class Login {
         () ->
             defineRole(
                 sql.formatted(
-                    create + passwordClause(password),
+                    create + passwordClause(password, options.platform),
                     name,
                     Sql.literal(comment(password == null || generated)))));
   }
@@ -265,28 +279,20 @@ final class Login {
    * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so on
    * Neon the clause contains the password itself.
    */
-  private String passwordClause(@Nullable String password) {
+  static String passwordClause(@Nullable String password, Platform platform) {
     if (password == null) {
       return "";
     }
     return " PASSWORD "
         + Sql.literal(
-            options.platform == Platform.NEON
+            platform == Platform.NEON
                 ? password
                 : PasswordUtil.encodeScramSha256(password.toCharArray()));
   }
 
-  private void planPrivileges(boolean exists) throws SQLException {
-    String name = Sql.identifier(role);
-    String group = roles.name(purpose());
-    if (!exists || !database.holds(HAS_ROLE, role, group)) {
-      if (isApplied) {
-        roles.requireAdmin(database, purpose());
-      }
-      plan.sql(
-          "Grant %s to %s".formatted(group, role),
-          List.of("GRANT %s TO %s;".formatted(group, name)));
-    }
+  /** Plans to let a role connect to the database, unless it may already. */
+  static void planConnect(Plan plan, String role, boolean exists) throws SQLException {
+    PostgresDatabase database = plan.context().database();
     if (!database.holds(
         "SELECT has_database_privilege(?, current_database(), 'CONNECT')",
         exists ? role : "public")) {
@@ -294,8 +300,28 @@ final class Login {
           "Allow %s to connect".formatted(role),
           List.of(
               "GRANT CONNECT ON DATABASE %s TO %s;"
-                  .formatted(Sql.identifier(database.url().database()), name)));
+                  .formatted(Sql.identifier(database.url().database()), Sql.identifier(role))));
     }
+  }
+
+  private void planGroup(Roles groups, boolean exists) throws SQLException {
+    String group = groups.name(purpose());
+    if (!exists || !database.holds(HAS_ROLE, role, group)) {
+      if (isApplied) {
+        groups.requireAdmin(database, purpose());
+      }
+      plan.sql(
+          "Grant %s to %s".formatted(group, role),
+          List.of("GRANT %s TO %s;".formatted(group, Sql.identifier(role))));
+    }
+  }
+
+  private void planPrivileges(boolean exists) throws SQLException {
+    String name = Sql.identifier(role);
+    if (roles != null) {
+      planGroup(roles, exists);
+    }
+    planConnect(plan, role, exists);
     boolean replicates =
         exists
             && (database.holds(

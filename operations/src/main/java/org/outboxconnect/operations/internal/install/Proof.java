@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -30,6 +31,7 @@ import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.relay.internal.kafka.Replicas;
 
 /**
@@ -100,7 +102,18 @@ final class Proof {
     return hasDeliveredEvent;
   }
 
+  private boolean isOneTable() {
+    return connectors.stream().anyMatch(each -> each.model().isOneTable());
+  }
+
   private void awaitProgress() throws Exception {
+    if (isOneTable()) {
+      // This connector confirms its slot only at the worker's offset flush, once a minute.
+      await(
+          "The connector did not open its slot",
+          () -> !target.planned().slots(database, "active").isEmpty());
+      return;
+    }
     await(
         "The connector made no progress",
         target.relay() == Relay.CDC ? slotsPassNow() : () -> true);
@@ -112,7 +125,7 @@ final class Proof {
    * be blocked by the test event, and would then deliver no other events.
    */
   private static boolean checksTopic(ConnectorModel connector) {
-    return connector.hasOutboxInterceptor() && !connector.isDebezium();
+    return connector.hasOutboxInterceptor() && !connector.isDebezium() && !connector.isOneTable();
   }
 
   /**
@@ -154,8 +167,32 @@ final class Proof {
           .warning(
               "No test event is written: it could block this connector, which cannot check its privilege on the topic. On a broker without ACLs, add --bootstrap-server.");
       awaitProgress();
-      return;
+    } else if (isOneTable()) {
+      sendThroughSlot(topic);
+    } else {
+      sendAsRow(topic);
     }
+  }
+
+  /** Inserts and deletes the test event, as the writer of the one-table setup does. */
+  private void sendThroughSlot(String topic) throws Exception {
+    String id = UUID.randomUUID().toString();
+    database.executeScript(
+        """
+        INSERT INTO %1$s (id, aggregate_type, aggregate_id, event_type, payload, headers)
+        VALUES ('%2$s', '%3$s', 'install', 'TestEvent', '{}', '{}');
+        DELETE FROM %1$s WHERE id = '%2$s'
+        """
+            .formatted(target.planned().table(), id, TYPE));
+    String isConfirmed =
+        "confirmed_flush_lsn >= "
+            + Sql.literal(requireNonNull(database.text("SELECT pg_current_wal_insert_lsn()")));
+    awaitEvent(
+        topic, id, () -> false, () -> !target.planned().slots(database, isConfirmed).isEmpty());
+    report(topic, id);
+  }
+
+  private void sendAsRow(String topic) throws Exception {
     String table = target.planned().table();
     String append = target.planned().function(database, "_append");
     String id = requireNonNull(database.text("SELECT outbox_uuidv7()"));
@@ -166,7 +203,7 @@ final class Proof {
         "SELECT %s('%s', 'install', 'TestEvent', '{}'::jsonb, '{}'::jsonb, '%s'::uuid)"
             .formatted(append, TYPE, id));
     try {
-      awaitEvent(topic, id);
+      awaitEvent(topic, id, () -> wasSkipped(id), hasPassedRow(id));
     } finally {
       database.executeScript("DELETE FROM %s WHERE id = '%s'".formatted(table, id));
     }
@@ -189,6 +226,10 @@ final class Proof {
           "An event was quarantined, which may be the test event",
           "run `outboxctl quarantine list`");
     }
+    report(topic, id);
+  }
+
+  private void report(String topic, String id) {
     hasDeliveredEvent = true;
     context.output().field("test_event", Map.of("id", id, "topic", topic));
     context.output().message("Test event %s was delivered to %s.".formatted(id, topic));
@@ -216,21 +257,27 @@ final class Proof {
     return true;
   }
 
-  private void awaitEvent(String topic, String id) throws Exception {
-    String problem = "The test event did not reach topic " + topic;
+  private Callable<Boolean> hasPassedRow(String id) throws SQLException {
     String published =
         "SELECT published_at IS NOT NULL FROM %s WHERE id = ?::uuid"
             .formatted(target.planned().table());
     Callable<Boolean> isRead =
         target.relay() == Relay.CDC ? slotsPassNow() : () -> database.holds(published, id);
     String held = "SELECT true FROM outbox_held WHERE event_id = ?::uuid";
-    Callable<Boolean> hasPassed = () -> isRead.call() && !database.holds(held, id);
+    return () -> isRead.call() && !database.holds(held, id);
+  }
+
+  /** Reads the test event from Kafka if it may, and otherwise asks the database. */
+  private void awaitEvent(
+      String topic, String id, Callable<Boolean> wasSkipped, Callable<Boolean> hasPassed)
+      throws Exception {
+    String problem = "The test event did not reach topic " + topic;
     if (!context.hasKafka()) {
       await(problem, hasPassed);
       return;
     }
     try (Consumer<byte[], byte[]> consumer = context.kafka().consumer(Map.of())) {
-      await(problem, () -> wasSkipped(id) || hasArrived(consumer, topic, id));
+      await(problem, () -> wasSkipped.call() || hasArrived(consumer, topic, id));
     } catch (TopicAuthorizationException mayNotRead) {
       await(problem, hasPassed);
     }

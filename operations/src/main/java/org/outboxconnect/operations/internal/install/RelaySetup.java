@@ -45,24 +45,12 @@ final class RelaySetup {
   void plan(Plan plan, OutboxSetup setup, Roles roles) throws SQLException {
     Context context = plan.context();
     Target target = setup.target;
-    Deployment deployment =
-        context.hasConnect() && !printSql
-            ? new Deployment(context, options, target, adoption.move().orElse(null))
-            : null;
+    Deployment deployment = deployment(context, target);
     boolean creates = deployment != null && deployment.createsConnector();
     boolean isNewRelay = creates || adoption.move().isPresent();
     boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
     Login login = new Login(plan, options, target.relay(), roles, !printSql);
-    if (deployment != null) {
-      deployment.planLogin(login, storesPassword);
-    } else if (!(hasLogin || login.exists())
-        || options.databaseSettings().containsKey("database.user")) {
-      login.plan(null, null);
-    } else if (login.isPasswordGiven()) {
-      login.plan(login.existingRole(), null);
-      plan.warn(
-          "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
-    }
+    planLogin(plan, login, deployment, hasLogin);
     if (deployment == null
         ? !hasLogin
             && !target.inUse()
@@ -81,10 +69,48 @@ final class RelaySetup {
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
-
     if (deployment != null) {
       deployment.plan(plan, login);
       setup.upgrade.planResume(deployment.connectors, adoption.move().orElse(null));
+    }
+    planProof(plan, target, deployment);
+  }
+
+  /** Plans the login and the connector of a one-table setup. */
+  void planOneTable(Plan plan, Target target) throws SQLException {
+    Deployment deployment = deployment(plan.context(), target);
+    Login login = new Login(plan, options, Relay.CDC, null, !printSql);
+    boolean hasLogin = !target.planned().slots(plan.context().database(), "true").isEmpty();
+    planLogin(plan, login, deployment, hasLogin);
+    if (deployment != null) {
+      deployment.plan(plan, login);
+    }
+    planProof(plan, target, deployment);
+  }
+
+  private @Nullable Deployment deployment(Context context, Target target) throws SQLException {
+    return context.hasConnect() && !printSql
+        ? new Deployment(context, options, target, adoption.move().orElse(null))
+        : null;
+  }
+
+  private void planLogin(Plan plan, Login login, @Nullable Deployment deployment, boolean hasLogin)
+      throws SQLException {
+    if (deployment != null) {
+      deployment.planLogin(login, storesPassword);
+    } else if (!(hasLogin || login.exists())
+        || options.databaseSettings().containsKey("database.user")) {
+      login.plan(null, null);
+    } else if (login.isPasswordGiven()) {
+      login.plan(login.existingRole(), null);
+      plan.warn(
+          "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
+    }
+  }
+
+  private void planProof(Plan plan, Target target, @Nullable Deployment deployment) {
+    if (deployment != null) {
+      boolean creates = deployment.createsConnector();
       proof = new Proof(control, target, deployment.connectors);
       proof.plan(plan, requireNonNullElse(testEvent, creates));
       if (creates) {

@@ -27,7 +27,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
 
   private static final String SWITCHING = "follow docs/operations/switching-relays.md";
-  private static final String OTHER_NAME =
+  static final String OTHER_NAME =
       "give this service its own names with --name, or with --slot and --publication";
 
   static Target choose(Context context, ConnectorOptions options, Outbox current, Adoption adoption)

@@ -66,6 +66,14 @@ public final class ConnectorOptions {
       description = "cdc or polling. Default: that of an existing outbox, or cdc.")
   public @Nullable Relay relay;
 
+  /** Whether the connector is that of the one-table setup. */
+  @Option(
+      names = "--one-table",
+      order = 1,
+      description =
+          "Choose the one-table setup, which adds only a table, a publication and a slot. If that slot is lost, so are the events that wait in it.")
+  public boolean isOneTable;
+
   @Option(
       names = "--name",
       paramLabel = "NAME",
@@ -180,6 +188,14 @@ public final class ConnectorOptions {
       throw CommandException.usage(
           "The polling relay has no slot, publication or shards",
           "scale it with --set tasks.max=N");
+    } else if (isOneTable
+        && (relay == Relay.POLLING
+            || shards != null
+            || !presets.isEmpty()
+            || explicitTopics.topics().isPresent())) {
+      throw CommandException.usage(
+          "The one-table setup has no polling relay, shards, presets or explicit topics",
+          "omit that option, or omit --one-table");
     } else if (passwordReference != null && !passwordReference.matches("\\$\\{[^:}]+:[^}]+}")) {
       throw CommandException.usage(
           "--db-password-ref is not a config provider reference",
@@ -236,8 +252,13 @@ public final class ConnectorOptions {
    */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
+    String slotName = named ? identifier(Relay.CDC) : defaults.slot();
+    if (isOneTable && publication != null) {
+      // The one-table writer and SQL files expect the slot to have the publication's name.
+      slotName = publication;
+    }
     return defaults.with(
-        requireNonNullElse(slot, named ? identifier(Relay.CDC) : defaults.slot()),
+        requireNonNullElse(slot, slotName),
         requireNonNullElse(publication, named ? identifier(Relay.CDC) : defaults.publication()),
         requireNonNullElse(shards, defaults.shards()));
   }
@@ -339,7 +360,7 @@ public final class ConnectorOptions {
       Relay kind, String connector, Outbox names, Map<String, String> defaults) {
     List<Rendered> connectors = new ArrayList<>();
     for (String shardName : kind == Relay.CDC ? names.perShard(connector) : List.of(connector)) {
-      Map<String, String> config = Presets.of(kind, presets);
+      Map<String, String> config = isOneTable ? Presets.ofOneTable() : Presets.of(kind, presets);
       if (host != null) {
         config.put("database.port", "5432");
       }

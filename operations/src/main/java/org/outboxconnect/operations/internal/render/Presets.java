@@ -60,6 +60,13 @@ public final class Presets {
     return config;
   }
 
+  /** Returns the settings of the one-table setup's connector, which has no variants. */
+  static Map<String, String> ofOneTable() {
+    Map<String, String> config = new LinkedHashMap<>();
+    apply(read("outbox-one-table.json").path("config"), config);
+    return config;
+  }
+
   private static void check(List<String> known, List<String> variants) {
     if (!known.containsAll(variants)) {
       throw CommandException.usage(

@@ -93,6 +93,15 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
         .formatted(name, schema, hint(grantOnAllIn(schema), " after this command"));
   }
 
+  /** Returns the same warning for a single new table. */
+  public String warningOfNew(Relation table) {
+    return "Role %s can dump this database, but its pg_dump will fail at table %s, until it gets a grant on it. [Hint: if it makes backups and may read the events' payloads, run `%s` after this command]"
+        .formatted(
+            name,
+            table.name,
+            new DumpRole(name, ownsDatabase, List.of(table)).grantOnOursIn(table.schema));
+  }
+
   private static String hint(String grant, String when) {
     return "[Hint: if it makes backups and may read the events' payloads, run `%s`%s; that also covers later tables and partitions]"
         .formatted(grant, when);

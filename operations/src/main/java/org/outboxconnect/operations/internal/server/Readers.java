@@ -41,16 +41,36 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   public static Readers of(
       Context context, Outbox outbox, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
     DatabaseUrl url = context.database().url();
+    List<Connector> candidates = all.stream().filter(each -> mayRelay(each, outbox, url)).toList();
+    return among(candidates, context, outbox, hasWorkerAddress);
+  }
+
+  /** Selects the connectors of any class that might read the slot of a one-table setup. */
+  public static Readers ofOneTable(
+      Context context, Outbox names, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
+    String database = context.database().url().database();
+    List<Connector> candidates =
+        all.stream()
+            .filter(each -> each.model().readsSlot() && each.mayRead(names.slot()))
+            .filter(each -> ConnectorModel.mayEqual(each.model().database(), database))
+            .toList();
+    return among(candidates, context, names, hasWorkerAddress);
+  }
+
+  private static Readers among(
+      List<Connector> candidates,
+      Context context,
+      Outbox outbox,
+      Predicate<Connector> hasWorkerAddress) {
+    DatabaseUrl url = context.database().url();
     List<Connector> confirmed = new ArrayList<>();
     List<Connector> others = new ArrayList<>();
-    for (Connector each : all) {
-      if (mayRelay(each, outbox, url)) {
-        boolean literal =
-            (each.names(url) || hasWorkerAddress.test(each))
-                && namesOutbox(context.database(), each, outbox);
-        (literal || context.connectorName().filter(each::hasName).isPresent() ? confirmed : others)
-            .add(each);
-      }
+    for (Connector each : candidates) {
+      boolean literal =
+          (each.names(url) || hasWorkerAddress.test(each))
+              && namesOutbox(context.database(), each, outbox);
+      (literal || context.connectorName().filter(each::hasName).isPresent() ? confirmed : others)
+          .add(each);
     }
     others.removeIf(other ->
         confirmed.stream().anyMatch(each -> each.model().slot().equals(other.model().slot())));
