@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.outboxconnect.client.Inbox;
-import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.relay.OutboxRelay;
@@ -14,28 +13,26 @@ import org.outboxconnect.relay.OutboxRelay;
 /** Compiles samples of the README and the guide to the embedded relay. */
 abstract class ReadmeSnippets {
 
-  private final OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
   private final Inbox inbox = Inbox.forConsumer("shipping");
 
   void write(Connection connection) throws SQLException {
     // sample: write
+    OutboxWriter writer = OutboxWriter.builder().table("outbox_connect.outbox").build();
     writer.append(connection, OutboxEvent.of("order", "o-42", "OrderPlaced", "{\"total\": 12.5}"));
     connection.commit();
     // sample: end
   }
 
-  void apply(Connection connection, UUID messageId) throws SQLException {
+  void apply(DataSource dataSource, UUID messageId) throws SQLException {
     // sample: apply
-    if (inbox.record(connection, messageId) == InboxOutcome.FIRST_TIME) {
-      handle(connection);
-    }
-    connection.commit();
+    inbox.apply(dataSource, messageId, (connection, id) -> handle(connection));
     // sample: end
   }
 
   abstract void handle(Connection connection) throws SQLException;
 
-  void relay(DataSource dataSource, Connection connection, OutboxEvent event) throws SQLException {
+  void relay(DataSource dataSource, OutboxWriter writer, Connection connection, OutboxEvent event)
+      throws SQLException {
     // sample: relay
     Map<String, String> kafka = Map.of("bootstrap.servers", "localhost:9092");
     try (OutboxRelay relay = OutboxRelay.builder().dataSource(dataSource).kafka(kafka).start()) {

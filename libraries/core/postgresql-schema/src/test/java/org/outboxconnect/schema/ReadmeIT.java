@@ -55,9 +55,7 @@ class ReadmeIT {
   @Test
   void should_clean_up_when_the_housekeeping_statements_are_run() throws Exception {
     try (TestDatabase database = TestDatabase.withOutbox(18)) {
-      SchemaScripts.INBOX.apply(database.admin());
       database.run(
-          "INSERT INTO inbox SELECT 'c', gen_random_uuid(), now() - n * interval '31 days' FROM generate_series(0, 2) AS n",
           Backlog.write("outbox_append", 2),
           "UPDATE outbox SET created_at = now() - interval '9 days', published_at = now() - interval '8 days' WHERE payload = '1'");
 
@@ -68,7 +66,6 @@ class ReadmeIT {
               .toArray(String[]::new));
 
       assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("2");
-      assertThat(database.texts("SELECT consumer FROM inbox")).hasSize(1);
     }
   }
 

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.outboxconnect.client.Inbox;
@@ -35,8 +34,9 @@ final class OneTableUser extends PageReader {
   void createsTheTableAndTheConnector() throws IOException {
     paste("outbox-connect-tools");
     assertThat(paste("repair.sql")).doesNotContain("WARNING");
+    pasteAndEnterPasswords();
     terminal.save(PRESET, terminal.run("cat " + PRESET).replace(SECRETS, secrets.toString()));
-    assertThat(paste(PRESET)).doesNotContain("connector-password");
+    assertThat(paste(PRESET)).doesNotContain(terminal.run("printf %s $OUTBOX_DB_PASSWORD"));
     stack.connect().rest().awaitRunning("outbox");
   }
 
@@ -49,11 +49,7 @@ final class OneTableUser extends PageReader {
   void getsAnAlert() throws IOException {
     try (ChildProcess monitor = terminal.start(next("replication-slot-monitor"))) {
       paste("/stop");
-      boolean hasAlerted =
-          Wait.until(
-              Duration.ofMinutes(3),
-              () -> monitor.logTail(100).contains("Alert connector_stopped"));
-      assertThat(hasAlerted).as(monitor.logTail(40)).isTrue();
+      awaitAlert(monitor, "connector_stopped");
       paste("/resume");
       stack.connect().rest().awaitRunning("outbox");
     }
@@ -80,11 +76,10 @@ final class OneTableUser extends PageReader {
     assertThat(record(inbox, applied)).isEqualTo(InboxOutcome.FIRST_TIME);
     terminal.run(
         """
-        psql -v ON_ERROR_STOP=1 -c "INSERT INTO inbox VALUES ('shipping', gen_random_uuid(), '2020-01-01')" \\
-          -c "INSERT INTO outbox VALUES (gen_random_uuid(), 'old', '1', 'Retained', '{}', '{}', '2020-01-01')"
+        psql -v ON_ERROR_STOP=1 -c "INSERT INTO outbox VALUES (gen_random_uuid(), 'old', '1', 'Retained', '{}', '{}', '2020-01-01')"
         """);
 
-    assertThat(paste("DELETE FROM inbox").lines()).containsExactly("DELETE 1", "DELETE 1");
+    assertThat(paste("DELETE FROM outbox").lines()).containsExactly("DELETE 1");
     assertThat(record(inbox, applied)).isEqualTo(InboxOutcome.DUPLICATE);
   }
 
@@ -147,11 +142,6 @@ final class OneTableUser extends PageReader {
     Inbox full = inbox.inSchema("outbox_connect");
     assertThat(record(full, applied)).isEqualTo(InboxOutcome.DUPLICATE);
     assertThat(record(full, UUID.randomUUID())).isEqualTo(InboxOutcome.FIRST_TIME);
-  }
-
-  /** Confirms the plan of the command, which has no terminal here. */
-  private static String confirmed(String command) {
-    return command.replaceFirst("outboxctl (un)?install", "$0 --yes");
   }
 
   private void delivers(OutboxWriter chosen, String text) throws SQLException {

@@ -9,13 +9,16 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
+import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.FreePorts;
+import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.Manual;
 import org.outboxconnect.testing.Manual.Block;
 
@@ -53,6 +56,7 @@ abstract class PageReader implements AutoCloseable {
         text.replace("5432", Integer.toString(stack.postgres().port()))
             .replace("db.example.com", stack.postgres().host())
             .replace("/opt/connect/plugins", plugins.toString())
+            .replace("-o kafka", "-o " + System.getProperty("user.name"))
             .replace("http://localhost:8083", stack.connect().worker(0).restUrl())
             .replace("localhost:9092", stack.broker().bootstrapServers());
     commands =
@@ -104,6 +108,24 @@ abstract class PageReader implements AutoCloseable {
 
   String paste(String expectedPart) throws IOException {
     return terminal.run(next(expectedPart));
+  }
+
+  /** Answers the prompts of psql, which reads its standard input if it has no terminal. */
+  void pasteAndEnterPasswords() throws IOException {
+    terminal.run(
+        "printf '%s\\n' $OUTBOX_DB_PASSWORD{,} $MONITOR_DB_PASSWORD{,} | setsid -w "
+            + next("\\password"));
+  }
+
+  /** Confirms the plan of the command, which has no terminal here. */
+  static String confirmed(String command) {
+    return command.replaceFirst("outboxctl (un)?install", "$0 --yes");
+  }
+
+  void awaitAlert(ChildProcess monitor, String alert) {
+    boolean hasAlerted =
+        Wait.until(Duration.ofMinutes(3), () -> monitor.logTail(100).contains("Alert " + alert));
+    assertThat(hasAlerted).as(monitor.logTail(40)).isTrue();
   }
 
   String next(String expectedPart) {

@@ -36,7 +36,7 @@ final class PlainConnectUser extends PageReader {
     paste("schema/install");
     assertThat(paste("schema/admin")).doesNotContain("WARNING");
 
-    paste("CREATE ROLE");
+    pasteAndEnterPasswords();
   }
 
   void postsTheConnector() throws IOException {
@@ -46,7 +46,7 @@ final class PlainConnectUser extends PageReader {
     assertThat(shown.keys())
         .isEqualTo(preset.keys())
         .filteredOn(key -> !shown.value(key).equals(preset.value(key)))
-        .hasSize(5)
+        .hasSize(5) // the password differs in the folder of this test's secrets
         .allMatch(key -> key.startsWith("database."));
 
     terminal.save("outbox.json", marked("connector"));

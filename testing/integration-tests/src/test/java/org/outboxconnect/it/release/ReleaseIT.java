@@ -51,6 +51,46 @@ class ReleaseIT {
 
   @Test
   @RequiredTool("psql")
+  void should_deliver_alert_and_survive_a_failover_when_a_user_follows_the_readme(
+      @TempDir Path home) throws Exception {
+    try (ReadmeUser user = new ReadmeUser(DIST, home)) {
+      user.installsThePlugin();
+      user.installs("");
+      user.writesAndReadsAnEvent();
+      user.getsAnAlert();
+      user.findsNoPasswordInTheLogOrTheConnector();
+      user.losesNothingInAFailover();
+
+      assertThat(user.remainingCommands()).isEmpty();
+    }
+  }
+
+  @Test
+  @RequiredTool("psql")
+  void should_deliver_when_a_user_posts_the_connector_as_the_readme_shows(@TempDir Path home)
+      throws Exception {
+    try (ReadmeUser user = new ReadmeUser(DIST, home)) {
+      user.installsThePlugin();
+      user.installsAndPostsTheConnector();
+      user.writesAndReadsAnEvent();
+    }
+  }
+
+  @Test
+  @RequiredTool("psql")
+  void should_deliver_and_alert_when_a_user_follows_the_readme_for_one_table(@TempDir Path home)
+      throws Exception {
+    try (ReadmeUser user = new ReadmeUser(DIST, home)) {
+      user.installsThePlugin();
+      user.installs(" --one-table");
+      user.writesWithTheOneTableWriter();
+      user.getsAnAlert();
+      user.findsNoPasswordInTheLogOrTheConnector();
+    }
+  }
+
+  @Test
+  @RequiredTool("psql")
   void should_deliver_and_alert_when_a_user_follows_the_page_for_plain_connect(@TempDir Path home)
       throws Exception {
     try (PlainConnectUser user = new PlainConnectUser(DIST, home)) {
