@@ -40,7 +40,8 @@ public final class OutboxCdcSource extends SlotConnector {
       it. It does not repair a publication, but keeps delivering from the table until you do.
 
       **Checks.** Validation, every connection and every heartbeat check the server, role, slot and \
-      publication. If a problem prevents all delivery for two heartbeat \
+      publication. They refuse a slot with the option `two_phase`, which carries events that can \
+      still be rolled back. If a problem prevents all delivery for two heartbeat \
       intervals, the task fails with the cause and the remedy. Once the checks pass again, the \
       connector restarts the task. A lost connection is retried indefinitely, also [one that is dropped silently](../guides/database-review.md#silently-dropped-connections). While [a lock](../guides/database-review.md#locks-that-stop-delivery) prevents the check, events continue, but the slot is not confirmed. While the \
       connector's own password is outdated, it restarts a task whose offset has not changed for 30 \

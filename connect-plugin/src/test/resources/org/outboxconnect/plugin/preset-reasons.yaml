@@ -63,8 +63,9 @@ one-table-debezium:
   message.prefix.exclude.list: Keeps other applications' logical decoding messages out of Kafka.
   extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
   lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
+  status.update.interval.ms: At most a quarter of the server's `wal_sender_timeout`, which CloudNativePG sets to 5 seconds. Otherwise the server ends the stream whenever Kafka is slow.
   heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
-  heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/one-table.md#other-connectors-on-the-database).
+  heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/debezium-connector.md#other-connectors-on-the-database).
   poll.interval.ms: The default of `OutboxCdcSource`; see above.
   max.batch.size: See `poll.interval.ms`.
   max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.

@@ -33,6 +33,8 @@ final class CodeRules {
       noClasses()
           .that()
           .resideOutsideOfPackage("org.outboxconnect.connect.internal.cdc.reader.fast")
+          .and()
+          .doNotHaveSimpleName("TappedConnections") // implements a setting of every version
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.debezium..")

@@ -1,9 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -24,6 +22,7 @@ import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase.WalEnd;
 import org.outboxconnect.connect.internal.cdc.slot.Continuity;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
@@ -37,6 +36,10 @@ import org.slf4j.LoggerFactory;
  * Streams the slot of a one-table setup from one PostgreSQL server. It starts at the slot's own
  * position, and confirms only offsets that it has created itself. An offset from another server or
  * another WAL history can therefore never make it pass an event.
+ *
+ * <p>The session writes nothing to the database. At each heartbeat interval, it notes the end of
+ * the WAL. If the stream gets there without an event, a heartbeat record carries that progress into
+ * the offsets, so that an idle slot advances.
  */
 final class OneTableSession implements SlotSession {
 
@@ -58,8 +61,12 @@ final class OneTableSession implements SlotSession {
   private volatile boolean mayConfirm;
   private volatile boolean hasStreamed;
   private volatile GapNotes notes = GapNotes.NONE;
+
+  /** What the stream must pass before the next heartbeat; null while no heartbeat is due. */
+  private volatile @Nullable WalEnd awaited;
+
   private List<Problem> omissions = List.of();
-  private Continuity continuity = new Continuity(Position.NONE, 0);
+  private Continuity continuity = new Continuity(Position.NONE, 0, 0, GapNotes.NONE);
   private long startLsn;
   private long nextHeartbeatNanos;
 
@@ -88,7 +95,7 @@ final class OneTableSession implements SlotSession {
     startLsn = database.idlePosition();
     Position sent = services.progress().sent;
     delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
-    continuity = new Continuity(delivered, startLsn);
+    continuity = new Continuity(delivered, startLsn, database.walEnd().lsn(), notes);
     stream = database.stream(origin(startLsn));
     isStreamOpen = true;
     mayConfirm = true;
@@ -107,69 +114,82 @@ final class OneTableSession implements SlotSession {
     confirmations.throwIfFailed();
     if (services.ticker().nanos() - nextHeartbeatNanos >= 0) {
       nextHeartbeatNanos = services.ticker().nanos() + config.heartbeatInterval().toNanos();
-      heartbeats.request(this::writeHeartbeat);
+      heartbeats.request(this::scheduleHeartbeat);
     }
     List<SourceRecord> changes = nextChanges();
     continuity.apply(notes);
     List<SourceRecord> records = new ArrayList<>(changes.size());
     for (SourceRecord change : changes) {
-      SourceRecord record = convert(change);
-      if (record != null) {
-        continuity.keepIn(Position.of(record));
-        records.add(record);
-        // Once any record is sent again, those after it must follow, or a key would end with an
-        // outdated record.
-        delivered = Position.NONE;
+      if (isEvent(change)) {
+        Position position = Position.of(change);
+        continuity.observe(position).ifPresent(this::report);
+        if (!position.isCoveredBy(delivered)) {
+          pass(change, records);
+        }
       }
+    }
+    WalEnd end = awaited;
+    if (records.isEmpty() && end != null && requireNonNull(stream).completeLsn() >= end.lsn()) {
+      pass(heartbeat(end), records);
+      awaited = null;
     }
     return records;
   }
 
+  private void pass(SourceRecord record, List<SourceRecord> records) throws SQLException {
+    requireUnchangedSlot();
+    continuity.keepIn(Position.of(record));
+    records.add(record);
+    // Once any record is sent again, those after it must follow, or a key would end with an
+    // outdated record.
+    delivered = Position.NONE;
+  }
+
+  private SourceRecord heartbeat(WalEnd passed) {
+    continuity.decide(passed.micros()).ifPresent(this::report);
+    Position.Origin reached = origin(requireNonNull(stream).completeLsn());
+    return events.heartbeat(
+        Position.idle(reached, passed.completeMicros(), continuity.lastEvent()));
+  }
+
   private List<SourceRecord> nextChanges() throws SQLException, InterruptedException {
-    List<SourceRecord> changes;
     try {
-      changes = requireNonNull(stream).poll();
+      return requireNonNull(stream).poll();
     } catch (RuntimeException e) {
       // A shutdown of the server closes the stream, which may have caused this exception.
       database.throwIfShutDown();
-      throw Failures.isUndecodable(e) ? undecodable() : e;
+      if (Failures.isUndecodable(e)) {
+        throw unreadable(
+            "it has changes from a time when publication [%s] did not exist"
+                .formatted(config.publication()));
+      } else if (Failures.lacksWal(e)) {
+        throw unreadable(
+            "a file of its WAL is missing. Writers do not notice that, and keep deleting their rows");
+      }
+      throw e;
     }
-    if (!hasStreamed && !changes.isEmpty()) {
-      // Debezium connects some time after the check, and would create a slot that is missing then.
+  }
+
+  /** Debezium connects some time after the check, and would create a slot that is missing then. */
+  private void requireUnchangedSlot() throws SQLException {
+    if (!hasStreamed) {
       if (!database.isSlotAt(startLsn)) {
         throw new RetriableException("The slot has changed while the task was connecting");
       }
       hasStreamed = true;
     }
-    return changes;
   }
 
   /** Has no cause, so that the task fails at once. Each retry would repeat the same events. */
-  private ConnectException undecodable() {
+  private ConnectException unreadable(String reason) {
     return new ConnectException(
-        "Slot [%s] cannot be read, because it has changes from a time when publication [%s] did not exist. [Hint: %s]"
-            .formatted(config.slot(), config.publication(), OneTableCheck.repair(config)));
+        "Slot [%s] cannot be read, because %s. [Hint: %s]"
+            .formatted(config.slot(), reason, OneTableCheck.repair(config)));
   }
 
-  /** Returns the record to send for a change, or null if there is none. */
-  private @Nullable SourceRecord convert(SourceRecord change) {
-    Position position = Position.of(change);
-    Object row = ChangeInspector.field(change.value(), "after");
-    boolean isOwnHeartbeat = row == null && isOwnHeartbeat(change);
-    continuity.observe(position, isOwnHeartbeat).ifPresent(this::report);
-    if (isOwnHeartbeat) {
-      // The heartbeat's transaction commits after its message, so the slot may advance to there.
-      return events.heartbeat(position.from(origin(Math.max(startLsn, position.lsn()))));
-    }
-    boolean isEvent = row instanceof Struct columns && isOutbox(columns.schema(), change);
-    return isEvent && !position.isCoveredBy(delivered) ? change : null;
-  }
-
-  private boolean isOwnHeartbeat(SourceRecord change) {
-    Object content =
-        ChangeInspector.field(ChangeInspector.field(change.value(), "message"), "content");
-    return ByteBuffer.wrap(id.getBytes(UTF_8))
-        .equals(content instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : content);
+  private boolean isEvent(SourceRecord change) {
+    return ChangeInspector.field(change.value(), "after") instanceof Struct columns
+        && isOutbox(columns.schema(), change);
   }
 
   private boolean isOutbox(Schema row, SourceRecord change) {
@@ -199,9 +219,12 @@ final class OneTableSession implements SlotSession {
     return new Position.Origin(Position.source(config), id, confirmableLsn);
   }
 
-  private void writeHeartbeat() throws SQLException {
+  private void scheduleHeartbeat() throws SQLException {
     check();
-    database.writeHeartbeat(id);
+    // A stream that lags would never reach an end that kept moving.
+    if (awaited == null) {
+      awaited = database.walEnd();
+    }
   }
 
   /** Throws if streaming cannot continue, or if the reader may have omitted a published table. */

@@ -70,6 +70,16 @@ class SlotTest {
   }
 
   @Test
+  void should_look_for_no_transaction_of_an_idle_one_table_offset() throws SQLException {
+    store.peekFailure = new SQLException("not expected");
+    Position idle =
+        Position.idle(new Position.Origin("outbox/outbox", "", 0x300), 1, Position.NONE);
+
+    assertThat(slot.verify(Position.of(Map.copyOf(idle))).isVerified()).isFalse();
+    assertThat(store.gaps).isEmpty();
+  }
+
+  @Test
   void should_fail_when_the_connection_breaks_while_it_verifies_an_offset() {
     store.peekFailure = new SQLException("broken", "08006");
 

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.DumpRole;
@@ -83,9 +82,8 @@ record NeighbourChecks(Context context, Report report, boolean hasConnect) {
   }
 
   /**
-   * Returns the prefixes of the logical decoding messages that the relays of the one-table setup
-   * emit as heartbeats. {@code OneTableOutboxSource} always emits them, and Debezium's {@code
-   * PostgresConnector} does so through its {@code heartbeat.action.query}.
+   * Returns the prefixes of the logical decoding messages that relays with Debezium's {@code
+   * PostgresConnector} emit through their {@code heartbeat.action.query}.
    */
   private static List<String> heartbeatPrefixes(List<Relay> relays) {
     return relays.stream()
@@ -94,11 +92,9 @@ record NeighbourChecks(Context context, Report report, boolean hasConnect) {
   }
 
   private static Optional<String> heartbeatPrefix(ConnectorModel model) {
-    return model.isOneTable()
-        ? Optional.of(OneTable.HEARTBEAT_PREFIX)
-        : Optional.of(model.setting("heartbeat.action.query", ""))
-            .filter(query -> model.isDebezium() && query.contains("pg_logical_emit_message"))
-            .map(query -> query.replaceFirst("(?s).*?,\\s*'([^']*)'.*", "$1"));
+    return Optional.of(model.setting("heartbeat.action.query", ""))
+        .filter(query -> model.isDebezium() && query.contains("pg_logical_emit_message"))
+        .map(query -> query.replaceFirst("(?s).*?,\\s*'([^']*)'.*", "$1"));
   }
 
   private void unknownReader(String slot, List<String> prefixes) {

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 import org.outboxconnect.diagnosis.internal.rules.ServerRules;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
@@ -13,31 +13,26 @@ import org.outboxconnect.storeadmin.Finding;
 /** Finds the properties of a PostgreSQL server that make CDC unsafe. */
 public final class ServerRisks {
 
-  /**
-   * Maps each major version of PostgreSQL to its oldest minor version that gets no warning. Older
-   * minor versions have known bugs in logical decoding, which docs/compatibility.md describes.
-   */
-  private static final Map<Integer, Integer> MINIMUM_MINOR =
-      Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
-
   private ServerRisks() {}
+
+  /** Returns the version of the database's server. */
+  public static ServerVersion versionOf(PostgresDatabase database) throws SQLException {
+    return new ServerVersion((int) database.number("SHOW server_version_num"));
+  }
 
   /** Returns a finding for each risk that the database's server poses to a CDC connector. */
   public static List<Finding> of(PostgresDatabase database) throws SQLException {
     List<Finding> risks = new ArrayList<>();
-    int version = (int) database.number("SHOW server_version_num");
-    int major = version / 10_000;
-    int minor = version % 10_000;
-    int minimum = MINIMUM_MINOR.getOrDefault(major, 0);
-    if (minor < minimum) {
+    ServerVersion version = versionOf(database);
+    if (version.isOutdated()) {
       risks.add(
           new Finding(
               false,
               "postgres-outdated",
               database.url().database(),
-              "PostgreSQL %d.%d has known bugs in logical decoding".formatted(major, minor),
+              "PostgreSQL %s has known bugs in logical decoding".formatted(version),
               "Depending on the version, decoding can skip events, fail or crash the server (docs/compatibility.md)",
-              "update PostgreSQL to %d.%d or newer".formatted(major, minimum)));
+              version.remedy()));
     }
     // idle_replication_slot_timeout exists from PostgreSQL 18 on. On older servers, the query
     // returns null.

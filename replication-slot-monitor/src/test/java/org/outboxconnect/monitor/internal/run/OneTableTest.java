@@ -226,7 +226,7 @@ class OneTableTest {
     assertThat(pollHealthy()).containsExactly(Condition.POSSIBLE_GAP);
     assertThat(status.findings().get(0).cause()).contains(gap.period());
 
-    notes = new GapNotes(null, look.now);
+    notes = new GapNotes(null, 0, look.now);
     assertThat(pollHealthy()).isEmpty();
     look.connector = ours(null, gap);
     assertThat(pollHealthy()).isEmpty();
@@ -239,7 +239,7 @@ class OneTableTest {
     Instant repaired = look.now.plusSeconds(1);
     assertThat(poll(each -> each.write(2 * MB).consume().transactions = 0)).contains(Condition.GAP);
 
-    notes = new GapNotes(repaired, repaired);
+    notes = new GapNotes(repaired, 0, repaired);
 
     assertThat(run(Duration.ofMinutes(6), each -> each.write(MB).consume()))
         .as("the findings while the offset stays behind the new slot")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.it.packaging.SharedWorker.TIMEOUT;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -62,6 +64,41 @@ class NeighboursIT {
     worker = new SharedWorker(connect, debezium, 500);
     installBesideNeighbours(debezium);
     killWithUnacknowledgedEvents();
+  }
+
+  @Test
+  void should_advance_an_idle_one_table_slot_without_stopping_a_neighbour() throws Exception {
+    runOneTableBesideNeighbours("3.7", "2.7.4.Final");
+  }
+
+  @ParameterizedTest
+  @Tag("soak")
+  @CsvSource({"3.9, 3.0.8.Final", "4.1, 3.2.2.Final", "4.3, 3.6.0.Final"})
+  void should_also_run_the_one_table_setup_on_each_debezium(String connect, String debezium)
+      throws Exception {
+    runOneTableBesideNeighbours(connect, debezium);
+  }
+
+  private void runOneTableBesideNeighbours(String connect, String debezium) throws Exception {
+    worker = new SharedWorker(connect, debezium, 500);
+    startNeighbours("no_data");
+    Map<String, String> before = changeAndRead("before");
+    worker.sql(SHOP, "CREATE ROLE cdc LOGIN REPLICATION PASSWORD '%s'".formatted(PASSWORD));
+    for (String file : List.of("schema/one-table/outbox.sql", OneTable.REPAIR)) {
+      String script = Files.readString(Path.of(System.getProperty("outbox.root"), file));
+      worker.sql(SHOP, script.replace("my_service", "CURRENT_USER"));
+    }
+    worker.installSlimArchive();
+    ConnectorFile preset = without("producer.override.", worker.preset("outbox-one-table.json"));
+    worker.rest().create(worker.withLiteralLogin(preset, SHOP, "cdc", PASSWORD));
+
+    String end = worker.sql(SHOP, "SELECT pg_current_wal_flush_lsn() + 1").get(0);
+    changeAndRead("first");
+    Wait.require("the idle slot to advance", TIMEOUT, () -> hasConfirmed(end));
+    worker.sql(SHOP, "INSERT INTO outbox VALUES (gen_random_uuid(), 'order', 'a', 'E', '4711')");
+
+    assertThat(worker.readUntil("order.events", "4711")).hasSize(1);
+    assertThat(changeAndRead("later")).isEqualTo(before);
   }
 
   @Test
@@ -148,9 +185,13 @@ class NeighboursIT {
   }
 
   private static ConnectorFile withoutTopicCreation(ConnectorFile connector) {
+    return without("topic.creation.", connector);
+  }
+
+  private static ConnectorFile without(String prefix, ConnectorFile connector) {
     ConnectorFile changed = connector;
     for (String key : connector.keys()) {
-      changed = key.startsWith("topic.creation.") ? changed.without(key) : changed;
+      changed = key.startsWith(prefix) ? changed.without(key) : changed;
     }
     return changed;
   }

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the slot's stream. A change is an inserted row or, in the one-table
- * setup, the logical decoding message of a heartbeat.
+ * The position of a change in the slot's stream. A change is an inserted row. In the one-table
+ * setup, a position can also be {@linkplain #idle idle}, which means that it lies between
+ * transactions.
  *
  * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's
  * entries are created only on demand, because Connect reads the offsets of only a few records. When
@@ -40,6 +41,9 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String DEBEZIUM_ROW = "lsn_events_processed";
   private static final String OWN_ROW = "outbox_row";
   private static final String LAST_HELD = "outbox_held.";
+  private static final String EVENT_TRANSACTION = "outbox_event_tx";
+  private static final String EVENT_MICROS = "outbox_event_usec";
+  private static final String EVENT_COMMIT_LSN = "outbox_event_lsn_commit";
 
   /**
    * Identifies the {@code Session} that has read a change. A session lasts for one connection to
@@ -104,6 +108,39 @@ public final class Position extends AbstractMap<String, Object> {
         offset.get(TYPE),
         number(offset, OWN_ROW),
         null);
+  }
+
+  /**
+   * Returns the position of a heartbeat in the one-table setup, which lies at the origin's start.
+   * Debezium reads its offset as the end of a transaction.
+   *
+   * @param micros a time before which every committed event has been streamed
+   * @param lastEvent the last event before the position, or {@link #NONE}
+   */
+  public static Position idle(Origin origin, long micros, Position lastEvent) {
+    Map<String, Object> offset = new HashMap<>();
+    offset.put(LSN, origin.startLsn);
+    offset.put("lsn_proc", origin.startLsn);
+    offset.put(TYPE, "COMMIT");
+    offset.put(MICROS, Math.max(micros, lastEvent.commitMicros()));
+    offset.put(EVENT_TRANSACTION, lastEvent.transactionId());
+    offset.put(EVENT_MICROS, lastEvent.commitMicros());
+    offset.put(EVENT_COMMIT_LSN, lastEvent.commitLsn());
+    return new Position(offset, transactionOf(offset), origin.startLsn, "COMMIT", 0, origin);
+  }
+
+  /** Whether {@link #idle} has created the position, so that it names no transaction of its own. */
+  public boolean isIdle() {
+    return given.containsKey(EVENT_TRANSACTION);
+  }
+
+  /** Returns the transaction of the last event before an idle position, as a position. */
+  public Position lastEvent() {
+    return of(
+        Map.of(
+            TRANSACTION, number(given, EVENT_TRANSACTION),
+            MICROS, number(given, EVENT_MICROS),
+            COMMIT_LSN, number(given, EVENT_COMMIT_LSN)));
   }
 
   /** The position of a record that a stream has returned. */
@@ -250,7 +287,7 @@ public final class Position extends AbstractMap<String, Object> {
     return number(this, LAST_HELD + installation);
   }
 
-  /** Whether the change is a logical decoding message, such as a one-table setup's heartbeat. */
+  /** Whether the offset is that of a logical decoding message, which our readers omit. */
   public boolean isMessage() {
     return "MESSAGE".equals(type);
   }

@@ -25,7 +25,7 @@ import org.outboxconnect.records.internal.header.SendTimes;
  */
 public final class CdcConfig {
 
-  static final String HOST = "database.hostname";
+  public static final String HOST = "database.hostname";
   public static final String DATABASE = "database.dbname";
   public static final String USER = "database.user";
   public static final String PASSWORD = "database.password";
@@ -40,7 +40,7 @@ public final class CdcConfig {
       "io.debezium.connector.postgresql.PostgresConnector";
   private static final String READER = "reader";
   private static final String DIRECT = "direct";
-  private static final String STATUS_INTERVAL = "status.update.interval.ms";
+  public static final String STATUS_INTERVAL = "status.update.interval.ms";
   private static final String BATCH_RECORDS = "max.batch.size";
   private static final String BATCH_BYTES = "max.queue.size.in.bytes";
   private static final long MAX_BATCH_BYTES = 16 << 20;
@@ -129,7 +129,7 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         10_000,
         Range.atLeast(1),
-        "How often the reader tells the server that it is alive.");
+        "How often the reader tells the server that it is alive. It does so at least four times within the server's `wal_sender_timeout`.");
     tuning.add(
         MAX_BACKOFF,
         ConfigDef.Type.LONG,
@@ -302,8 +302,14 @@ public final class CdcConfig {
     return String.valueOf(settings.get(READER)).strip().equals(DIRECT);
   }
 
-  public Duration statusInterval() {
-    return Duration.ofMillis(parsed.getInt(STATUS_INTERVAL));
+  /**
+   * Returns how often the reader sends a status, in milliseconds.
+   *
+   * @param timeoutMillis the server's {@code wal_sender_timeout}; 0 if it has none
+   */
+  public long statusMillis(long timeoutMillis) {
+    long configured = parsed.getInt(STATUS_INTERVAL);
+    return timeoutMillis == 0 ? configured : Math.min(configured, Math.max(1, timeoutMillis / 4));
   }
 
   /**

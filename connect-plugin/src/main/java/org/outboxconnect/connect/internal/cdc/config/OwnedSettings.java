@@ -7,7 +7,6 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.ConfigDef;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.postgresql.OneTable;
 
 /**
  * The settings that the CDC connector controls itself, because delivery depends on them. This class
@@ -82,16 +81,11 @@ public final class OwnedSettings {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
     settings.remove("slot.stream.params");
-    boolean isOneTable = new ConnectorModel(settings).isOneTable();
     settings.put(
         "connector.class",
         CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
-    if (isOneTable) {
-      settings.put("message.prefix.include.list", OneTable.HEARTBEAT_PREFIX);
-    } else {
-      // Without (?s), a prefix that contains a line break would get through.
-      settings.put("message.prefix.exclude.list", "(?s).*");
-    }
+    // Without (?s), a prefix that contains a line break would get through.
+    settings.put("message.prefix.exclude.list", "(?s).*");
     // Turn Debezium's own heartbeats off. Connect would store their offsets, and those offsets name
     // no transaction. The task could not verify such an offset before resuming at it, because the
     // task verifies an offset by looking for the offset's transaction in the slot (see the class

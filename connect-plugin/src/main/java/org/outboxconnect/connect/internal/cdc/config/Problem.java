@@ -74,7 +74,7 @@ public record Problem(String key, String cause, String remedy) {
               CdcConfig.USER,
               cause,
               config.isOneTable()
-                  ? "give the login role REPLICATION, CONNECT on the database, and EXECUTE on pg_logical_emit_message"
+                  ? "give the login role REPLICATION, and CONNECT on the database"
                   : "give the login role REPLICATION and %s, and run schema/admin/1_roles.sql for each outbox"
                       .formatted(Installations.role("relay")));
       default -> ofConnection(cause, config);

@@ -54,6 +54,12 @@ public final class DatabaseCheck {
         SELECT FROM pg_publication_tables WHERE (pubname, schemaname, tablename) = (publication_name::name, nspname, relname)))
       """;
 
+  private static final String IS_TWO_PHASE =
+      """
+      SELECT EXISTS (SELECT FROM pg_replication_slots
+        WHERE slot_name = ?::name AND database = current_database() AND two_phase AND wal_status <> 'lost')
+      """;
+
   /** The migration that keeps every row pending until the connector settles it. */
   private static final int OLDEST_SCHEMA = 37;
 
@@ -113,7 +119,21 @@ public final class DatabaseCheck {
     if (isStreamBroken && findings.problems.stream().allMatch(Problem::concernsStream)) {
       findings.bypassStream(database, config);
     }
+    if (database.one(IS_TWO_PHASE, row -> row.getBoolean(1), config.slot())) {
+      String remedy =
+          "run SELECT pg_drop_replication_slot('%s'); the connector then delivers from the table, and creates a new slot";
+      findings.problems.add(twoPhase(config, remedy.formatted(config.slot())));
+    }
     return findings;
+  }
+
+  /** Describes a slot that streams a prepared transaction, whatever its reader asks for. */
+  static Problem twoPhase(CdcConfig config, String remedy) {
+    return new Problem(
+        CdcConfig.SLOT,
+        "slot [%s] has the option two_phase, so it carries events that can still be rolled back"
+            .formatted(config.slot()),
+        remedy);
   }
 
   /**

@@ -41,6 +41,11 @@ public final class Failures {
     return String.valueOf(failure.getMessage()).contains("has been invalidated by PostgreSQL");
   }
 
+  /** Whether the server lacks a WAL file that the slot needs. */
+  public static boolean lacksWal(Throwable failure) {
+    return sqlCause(failure).filter(sql -> "58P01".equals(sql.getSQLState())).isPresent();
+  }
+
   /**
    * Whether the slot cannot be decoded because pgoutput, PostgreSQL's decoding plugin, did not find
    * the publication. The message is checked too, because a missing slot has the same SQLSTATE.

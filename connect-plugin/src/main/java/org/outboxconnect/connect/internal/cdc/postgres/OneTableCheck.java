@@ -9,13 +9,14 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
+import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 
 /**
  * The state of a one-table setup's slot, publication and tables. Reading it changes nothing, and
  * needs no privilege on any table.
  *
  * @param blocker what prevents streaming
- * @param omissions what keeps new events out of the slot. The task keeps running despite those,
+ * @param omissions what can keep new events out of the slot. The task keeps running despite those,
  *     because the slot may still have earlier events, and the writers keep their rows
  * @param outboxes the published tables that have the columns of an event, as schema.table
  * @param publishedTables a hash of the names of all published tables
@@ -38,6 +39,7 @@ public record OneTableCheck(
         WHEN slot_name IS NULL THEN 'MISSING'
         WHEN database IS DISTINCT FROM current_database() OR plugin <> 'pgoutput' OR temporary THEN 'FOREIGN'
         WHEN wal_status = 'lost' THEN 'LOST'
+        WHEN two_phase THEN 'TWO_PHASE'
         ELSE 'USABLE' END
       FROM (SELECT) AS one LEFT JOIN pg_replication_slots ON slot_name = ?::name
       """;
@@ -68,6 +70,7 @@ public record OneTableCheck(
     MISSING,
     FOREIGN,
     LOST,
+    TWO_PHASE,
     USABLE
   }
 
@@ -103,9 +106,21 @@ public record OneTableCheck(
                     row.getBoolean(4)),
             config.publication());
     List<Table> outboxes = tables.stream().filter(table -> isOutbox(table.columns)).toList();
+    List<Problem> omissions = new ArrayList<>();
+    publication.ifPresent(found -> omissions.addAll(omissions(found, outboxes, config)));
+    ServerVersion version =
+        new ServerVersion(database.one("SHOW server_version_num", row -> row.getInt(1)));
+    if (version.canSkipRows()) {
+      omissions.add(
+          new Problem(
+              CdcConfig.HOST,
+              "a slot of PostgreSQL %s can skip rows, which the one-table setup would lose"
+                  .formatted(version),
+              version.remedy()));
+    }
     return new OneTableCheck(
         problemOf(slot, config).or(() -> unlessPresent(publication, config)),
-        publication.map(found -> omissions(found, outboxes, config)).orElse(List.of()),
+        omissions,
         outboxes.stream().map(Table::name).toList(),
         tables.stream().map(Table::name).toList().hashCode(),
         GapNotes.of(publication.map(Publication::comment).orElse(null)));
@@ -144,6 +159,7 @@ public record OneTableCheck(
                   slot + "is not a pgoutput slot of database [%s]".formatted(config.database()),
                   "check database.dbname; if the slot is another reader's, choose another slot.name, and give it to the writer too");
           case LOST -> new Problem(CdcConfig.SLOT, slot + "has been invalidated", repair(config));
+          case TWO_PHASE -> DatabaseCheck.twoPhase(config, repair(config));
           case USABLE -> null;
         });
   }

@@ -5,7 +5,6 @@ import java.util.function.BooleanSupplier;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.contract.internal.postgresql.OneTable;
 
 /**
  * Gives the relay of a one-table setup its access to PostgreSQL. It runs the relay's queries on one
@@ -17,6 +16,20 @@ public final class OneTableDatabase implements AutoCloseable {
   public interface Reader {
     ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
   }
+
+  /**
+   * The end of the flushed WAL at one time. Times are in microseconds, by the database's clock.
+   *
+   * @param completeMicros a time such that the earlier commits precede the LSN
+   */
+  public record WalEnd(long lsn, long micros, long completeMicros) {}
+
+  /** An asynchronous commit is flushed within three of the WAL writer's delays. */
+  private static final String WAL_END =
+      """
+      SELECT pg_current_wal_flush_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
+        (extract(epoch FROM now() - 3 * current_setting('wal_writer_delay')::interval) * 1000000)::bigint
+      """;
 
   private final CdcConfig config;
   private final Reader reader;
@@ -53,14 +66,9 @@ public final class OneTableDatabase implements AutoCloseable {
     return reader.start(database, origin);
   }
 
-  /**
-   * Commits a logical decoding message with this content, which every slot of the database gets.
-   */
-  public void writeHeartbeat(String content) throws SQLException {
-    database.run(
-        "SELECT pg_logical_emit_message(true, ?::text, ?::text)",
-        OneTable.HEARTBEAT_PREFIX,
-        content);
+  /** Reads how far a slot can be streamed at present. */
+  public WalEnd walEnd() throws SQLException {
+    return database.one(WAL_END, row -> new WalEnd(row.getLong(1), row.getLong(2), row.getLong(3)));
   }
 
   /** Closes the stream when the server shuts down, or when the server has ended the stream. */

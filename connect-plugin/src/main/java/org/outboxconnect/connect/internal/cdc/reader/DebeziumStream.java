@@ -51,7 +51,11 @@ public final class DebeziumStream implements ChangeStream {
   private final DebeziumSockets sockets = new DebeziumSockets();
 
   private final UnrelatedTables unrelated;
-  private final Position.Origin origin;
+
+  /** Only the one-table setup needs it, because the full installation has a heartbeat table. */
+  private final @Nullable ReplicationTap tap;
+
+  private Position.Origin origin;
 
   /**
    * The source partition of all records. Debezium creates a separate map with the same content for
@@ -61,6 +65,7 @@ public final class DebeziumStream implements ChangeStream {
   private final Map<String, String> partition;
 
   private Position previous = Position.NONE;
+  private long idleLsn;
 
   /**
    * The position to confirm to the slot. Debezium confirms whatever offset it reads from Connect's
@@ -72,11 +77,13 @@ public final class DebeziumStream implements ChangeStream {
   private DebeziumStream(
       SourceTask task,
       UnrelatedTables unrelated,
+      @Nullable ReplicationTap tap,
       Position.Origin origin,
       Map<String, String> partition) {
     this.partition = partition;
     this.task = task;
     this.unrelated = unrelated;
+    this.tap = tap;
     this.origin = origin;
   }
 
@@ -118,6 +125,11 @@ public final class DebeziumStream implements ChangeStream {
         SessionSettings.BASE.startupOptions(database.major())
             + " "
             + config.driverProperties().getProperty("options", ""));
+    // Debezium reads nothing while its queue is full, so it misses the server's requests for a
+    // status, and must send one in time by itself.
+    settings.put(
+        CdcConfig.STATUS_INTERVAL,
+        Long.toString(config.statusMillis(database.senderTimeoutMillis())));
     DebeziumStream stream;
     try {
       stream =
@@ -126,6 +138,7 @@ public final class DebeziumStream implements ChangeStream {
                   ? FastPath.task(config, settings)
                   : (SourceTask) connector().taskClass().getConstructor().newInstance(),
               unrelated,
+              config.isOneTable() ? new ReplicationTap(settings) : null,
               origin,
               config.sourcePartition());
     } catch (ReflectiveOperationException e) {
@@ -175,7 +188,14 @@ public final class DebeziumStream implements ChangeStream {
 
   @Override
   public List<SourceRecord> poll() throws InterruptedException {
+    long queuedLsn = tap == null ? 0 : tap.completeLsn();
     List<SourceRecord> changes = requireNonNullElse(task.poll(), List.of());
+    if (changes.isEmpty() && queuedLsn > 0) {
+      // The queue is empty, so earlier polls have returned every change before that LSN. The slot
+      // may advance to there, so no later position may lie before it.
+      idleLsn = Math.max(origin.startLsn(), queuedLsn);
+      origin = new Position.Origin(origin.source(), origin.session(), idleLsn);
+    }
     List<SourceRecord> positioned = new ArrayList<>(changes.size());
     for (SourceRecord change : changes) {
       previous = previous.next(change.sourceOffset(), origin);
@@ -196,6 +216,11 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   @Override
+  public long completeLsn() {
+    return Math.max(idleLsn, previous.commitLsn());
+  }
+
+  @Override
   public void verify(Moment moment) throws SQLException {
     unrelated.verify(moment);
   }
@@ -207,9 +232,13 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   @Override
-  public void confirm(Position position) throws InterruptedException {
-    confirmed = position;
-    task.commit();
+  public void confirm(Position position) throws SQLException, InterruptedException {
+    if (tap != null) {
+      tap.confirm(position.commitLsn());
+    } else {
+      confirmed = position;
+      task.commit();
+    }
   }
 
   private @Nullable Map<String, Object> offsetToConfirm() {
@@ -226,7 +255,7 @@ public final class DebeziumStream implements ChangeStream {
   public void close() {
     Thread stopping = Daemons.named("outbox-stop-debezium").newThread(this::stopTask);
     stopping.start();
-    try {
+    try (tap) {
       try (sockets) {
         stopping.join(ORDERLY_STOP_MILLIS);
       }

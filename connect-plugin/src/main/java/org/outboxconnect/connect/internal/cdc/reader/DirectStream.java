@@ -19,7 +19,6 @@ import org.outboxconnect.connect.internal.cdc.read.ChangeDecoder;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.contract.internal.Daemons;
-import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
@@ -71,9 +70,7 @@ public final class DirectStream implements ChangeStream {
     this.stream = watched(() -> replicate(config));
     // Send status updates from a timer. Connect does not poll while it is paused or Kafka is slow,
     // and without updates the server would disconnect.
-    long interval =
-        Math.min(
-            config.statusInterval().toMillis(), timeout == 0 ? Long.MAX_VALUE : timeout / 4 + 1);
+    long interval = config.statusMillis(timeout);
     var unused =
         timer.scheduleWithFixedDelay(
             Daemons.repeatable(this::keepAlive), interval, interval, TimeUnit.MILLISECONDS);
@@ -109,10 +106,7 @@ public final class DirectStream implements ChangeStream {
    */
   private long prepare() throws SQLException {
     PgOutput.SESSION.apply(connection);
-    return Queries.one(
-        connection,
-        "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
-        row -> row.getLong(1));
+    return CdcConnection.senderTimeoutMillis(connection);
   }
 
   private PGReplicationStream replicate(CdcConfig config) throws SQLException {

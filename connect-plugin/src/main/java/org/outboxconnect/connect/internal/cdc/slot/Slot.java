@@ -67,7 +67,10 @@ public final class Slot {
     if (!stored.isFrom(config)) {
       return new Delivered(Position.NONE, false);
     }
-    if (stored.commitLsn() > confirmed) {
+    if (stored.commitLsn() > confirmed && stored.isIdle()) {
+      // The one-table connector has stored this offset, which names no transaction to look for.
+      reportUndone(stored);
+    } else if (stored.commitLsn() > confirmed) {
       try {
         if (!store.contains(stored)) {
           return new Delivered(

@@ -18,6 +18,14 @@ public interface ChangeStream extends AutoCloseable {
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
   /**
+   * Returns an LSN before which every committed change has been polled, or 0 if the reader cannot
+   * tell. In the one-table setup, it follows the WAL even while no change arrives.
+   */
+  default long completeLsn() {
+    return 0;
+  }
+
+  /**
    * Throws if the stream may have omitted a change that was written to an outbox before the given
    * moment.
    *

@@ -95,8 +95,8 @@ record Situation(
   }
 
   /**
-   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. These
-   * heartbeats exist only in the WAL, and a working connector keeps confirming them.
+   * Whether the slot belongs to a one-table setup whose connector has heartbeats. These are stored
+   * in no table, but a working connector keeps confirming the WAL that it has read.
    */
   boolean hasOneTableHeartbeats() {
     return isOneTable()

@@ -57,7 +57,9 @@ public record Capture(Map<String, String> settings, boolean startsAtSlot) {
         .setting("publication.name", startsAtSlot ? "outbox" : "dbz_publication");
   }
 
-  /** Whether the connector writes the heartbeat of the one-table setup. */
+  /**
+   * Whether the connector has the heartbeat of the one-table setup, which advances an idle slot.
+   */
   public boolean hasOneTableHeartbeat() {
     return startsAtSlot
         || settings.getOrDefault("heartbeat.action.query", "").contains("'outbox-heartbeat'");

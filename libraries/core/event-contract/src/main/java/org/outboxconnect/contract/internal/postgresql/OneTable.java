@@ -6,9 +6,6 @@ package org.outboxconnect.contract.internal.postgresql;
  */
 public final class OneTable {
 
-  /** The prefix of the logical decoding messages that keep an idle slot moving. */
-  public static final String HEARTBEAT_PREFIX = "outbox-heartbeat";
-
   /** The file that restores the publication and the slot, and sends the rows that stayed. */
   public static final String REPAIR = "schema/one-table/repair.sql";
 
