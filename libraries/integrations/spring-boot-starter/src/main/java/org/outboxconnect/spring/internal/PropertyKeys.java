@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.Nearest;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -17,12 +18,15 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 
 /**
- * The {@code outbox.*} keys that the properties classes of the starter and of the application
- * declare. They are read from the classes' fields, so that no bean has to be created.
+ * The {@code outbox.*} keys, and those with a similar prefix, that the properties classes of the
+ * starter and of the application declare. They are read from the classes' fields, so that no bean
+ * has to be created.
  */
 final class PropertyKeys {
 
   private static final String PREFIX = "outbox";
+  private static final ConfigurationPropertyName TOPICS =
+      ConfigurationPropertyName.of("outbox.kafka.topics");
   private static final int MAX_DEPTH = 5;
 
   /**
@@ -32,6 +36,10 @@ final class PropertyKeys {
   private static final Pattern MISPLACED_TOPICS =
       Pattern.compile(
           "outbox\\.(topics|kafka\\.producer\\.topics|kafka\\.topic-?names)(\\[\\d+])?");
+
+  /** Matches the names that begin with a likely guess for the prefix, and captures their rest. */
+  private static final Pattern GUESSED_PREFIX =
+      Pattern.compile("(?:spring[.-]?outbox|outbox[.-]?connect)(\\..+)?");
 
   private record Key(ConfigurationPropertyName name, boolean isMap, boolean isOurs) {
 
@@ -64,9 +72,11 @@ final class PropertyKeys {
     for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
       ConfigurationProperties annotation =
           beans.findAnnotationOnBean(bean, ConfigurationProperties.class, false);
-      if (annotation != null && annotation.prefix().matches(PREFIX + "(\\..+)?")) {
+      if (annotation != null
+          && resemblesOurs(ConfigurationPropertyName.adapt(annotation.prefix(), '.'))) {
         Optional.ofNullable(beans.getType(bean, false))
-            .ifPresent(type -> add(ConfigurationPropertyName.of(annotation.prefix()), type));
+            .ifPresent(
+                type -> add(ConfigurationPropertyName.adapt(annotation.prefix(), '.'), type));
       }
     }
   }
@@ -80,25 +90,61 @@ final class PropertyKeys {
                 || (!key.isOurs && key.edits(name) == 0));
   }
 
-  /**
-   * Returns the starter's key of which the name is a near miss, if there is one.
-   *
-   * @param name begins with {@code outbox} or with {@code spring.outbox}
-   */
-  Optional<ConfigurationPropertyName> meantBy(ConfigurationPropertyName name) {
-    if (MISPLACED_TOPICS.matcher(name.toString()).matches()) {
-      return Optional.of(ConfigurationPropertyName.of("outbox.kafka.topics"));
-    } else if (!name.getElement(0, Form.UNIFORM).equals(PREFIX)) {
-      ConfigurationPropertyName unprefixed = name.subName(1);
-      return keys.stream()
-          .filter(key -> key.isOurs && key.edits(unprefixed) == 0)
-          .map(Key::name)
-          .findFirst();
+  /** Whether the name begins with the starter's prefix, or with something that may mean it. */
+  static boolean resemblesOurs(ConfigurationPropertyName name) {
+    return !name.isEmpty()
+        && (letters(name).startsWith(PREFIX)
+            || GUESSED_PREFIX.matcher(name.toString()).matches()
+            || hasMisspeltPrefix(name));
+  }
+
+  /** A number is no typing error, because {@code outbox2} is a likely name for a second outbox. */
+  private static boolean hasMisspeltPrefix(ConfigurationPropertyName name) {
+    String first = name.getElement(0, Form.UNIFORM);
+    return !first.equals(PREFIX) && first.matches("[a-z]+") && distance(first, PREFIX) <= 1;
+  }
+
+  /** Returns the name with the starter's prefix in place of a guessed or misspelt one. */
+  private static ConfigurationPropertyName withRightPrefix(ConfigurationPropertyName name) {
+    Matcher guessed = GUESSED_PREFIX.matcher(name.toString());
+    if (guessed.matches()) {
+      return ConfigurationPropertyName.adapt(guessed.replaceFirst(PREFIX + "$1"), '.');
+    } else if (hasMisspeltPrefix(name)) {
+      return ConfigurationPropertyName.of(PREFIX).append(name.subName(1));
     }
+    return name;
+  }
+
+  /** Returns the starter's key of which the name is a near miss, if there is one. */
+  Optional<ConfigurationPropertyName> meantBy(ConfigurationPropertyName given) {
+    ConfigurationPropertyName name = withRightPrefix(given);
+    if (MISPLACED_TOPICS.matcher(name.toString()).matches()) {
+      return Optional.of(TOPICS);
+    }
+    // Under any other prefix, such as outbox-kafka, only the separators may differ.
+    boolean hasPrefix = name.getElement(0, Form.UNIFORM).equals(PREFIX);
     return keys.stream()
-        .filter(key -> key.isOurs && key.isNear(name))
+        .filter(key -> key.isOurs && (hasPrefix ? key.isNear(name) : key.edits(name) == 0))
         .min(Comparator.comparingInt(key -> key.edits(name)))
         .map(Key::name);
+  }
+
+  /**
+   * Returns the key that a value most likely belongs to, if the name is that of a whole group of
+   * the starter's keys, such as {@code outbox.relay}. Spring ignores such a value.
+   *
+   * @param isSwitch whether the value is true or false
+   */
+  Optional<ConfigurationPropertyName> meantByGroup(
+      ConfigurationPropertyName given, boolean isSwitch) {
+    ConfigurationPropertyName name = withRightPrefix(given);
+    ConfigurationPropertyName group = name.isLastElementIndexed() ? name.getParent() : name;
+    ConfigurationPropertyName likely =
+        group.isParentOf(TOPICS) && !isSwitch ? TOPICS : group.append("enabled");
+    return keys.stream()
+        .filter(key -> key.isOurs && group.getNumberOfElements() > 1 && group.isParentOf(key.name))
+        .map(Key::name)
+        .min(Comparator.comparing(key -> !key.equals(likely)));
   }
 
   /** Reduces a name to its letters and digits. */

@@ -18,12 +18,15 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Fails the start if an {@code outbox.*} property is a near miss of one of the starter's keys. The
- * check runs before any bean is created, so no migration has changed the database yet.
+ * Fails the start if a property is a near miss of one of the starter's keys, or gives a value to a
+ * whole group of them. The check runs before any bean is created, so no migration has changed the
+ * database yet.
  *
- * <p>Any other unknown property is only logged, because the application's own code may read it.
+ * <p>Any other unknown {@code outbox.*} property is only logged, because the application's own code
+ * may read it.
  */
 public final class UnknownProperties implements BeanFactoryPostProcessor {
 
@@ -33,6 +36,8 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
   private static final Pattern OWN_GROUP =
       Pattern.compile(
           "outbox(listener|housekeeping|migrations|payloadstore|inbox|relay|kafkatopic|kafkaoutside).*");
+
+  private static final Pattern SWITCH = Pattern.compile("(?i)true|false|on|off|yes|no|1|0");
 
   private final Environment environment;
 
@@ -49,11 +54,14 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       seen.add(source);
       for (ConfigurationPropertyName name : undeclared(source, keys)) {
-        Optional<ConfigurationPropertyName> meant = keys.meantBy(name);
+        Optional<ConfigurationPropertyName> meant =
+            keys.meantBy(name).or(() -> meantByGroup(source, name, keys));
         meant
             .filter(key -> !hasValueOf(key, source.getConfigurationProperty(name)))
             .ifPresent(key -> requireSet(key, name, seen));
-        if (meant.isEmpty() && !isForAnotherProgram(source, name)) {
+        if (meant.isEmpty()
+            && (PREFIX.isAncestorOf(name) || WRONG_PREFIX.isAncestorOf(name))
+            && !isForAnotherProgram(source, name)) {
           unknown.add(name.toString());
         }
       }
@@ -70,11 +78,25 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
       ConfigurationPropertySource source, PropertyKeys keys) {
     return source instanceof IterableConfigurationPropertySource names
         ? names.stream()
-            .filter(name -> PREFIX.isAncestorOf(name) || WRONG_PREFIX.isAncestorOf(name))
+            .filter(PropertyKeys::resemblesOurs)
             .filter(name -> !keys.declares(name))
             .filter(name -> !isEmpty(source, name))
             .toList()
         : List.of();
+  }
+
+  /**
+   * Returns the key that a value on a group belongs to. An environment variable counts only if it
+   * is a switch, because one such as OUTBOX_KAFKA may hold another program's address.
+   */
+  private static Optional<ConfigurationPropertyName> meantByGroup(
+      ConfigurationPropertySource source, ConfigurationPropertyName name, PropertyKeys keys) {
+    ConfigurationProperty property = source.getConfigurationProperty(name);
+    boolean isSwitch =
+        property != null && SWITCH.matcher(property.getValue().toString().strip()).matches();
+    return isSwitch || !(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)
+        ? keys.meantByGroup(name, isSwitch)
+        : Optional.empty();
   }
 
   /**

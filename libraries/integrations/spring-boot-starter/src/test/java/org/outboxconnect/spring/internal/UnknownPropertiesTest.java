@@ -13,12 +13,16 @@ import org.outboxconnect.spring.internal.inbox.ListenerProperties;
 import org.outboxconnect.spring.internal.relay.RelayProperties;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 class UnknownPropertiesTest {
+
+  @ConfigurationProperties("outbot")
+  record Robot(String table) {}
 
   private final StandardEnvironment environment = new StandardEnvironment();
 
@@ -33,6 +37,14 @@ class UnknownPropertiesTest {
     "outbox.kafka.producer.topics[0], outbox.kafka.topics",
     "spring.outbox.kafka.topics, outbox.kafka.topics",
     "spring.outbox.relay.enabled, outbox.relay.enabled",
+    "outbx.kafka.topics, outbox.kafka.topics",
+    "outbx.kafka.topics[0], outbox.kafka.topics",
+    "OUTBX_KAFKA_TOPICS, outbox.kafka.topics",
+    "otubox.relay.enabled, outbox.relay.enabled",
+    "outboxx.relay.enable, outbox.relay.enabled",
+    "outbox-connect.kafka.topics, outbox.kafka.topics",
+    "outbox.connect.relay.enabled, outbox.relay.enabled",
+    "outbox-kafka.topics, outbox.kafka.topics",
     "outbox.relay.enable, outbox.relay.enabled",
     "outbox.tabel, outbox.table",
     "outbox.lock.aggregates, outbox.lock-aggregates",
@@ -45,6 +57,24 @@ class UnknownPropertiesTest {
     assertThatThrownBy(this::check)
         .hasMessageContaining("rename it to " + right + ";")
         .hasMessageNotContaining("secret");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "outbox.relay, true, outbox.relay.enabled",
+    "outbox.relay, polling, outbox.relay.enabled",
+    "OUTBOX_RELAY, true, outbox.relay.enabled",
+    "outbx.relay, true, outbox.relay.enabled",
+    "outbox.housekeeping, false, outbox.housekeeping.enabled",
+    "outbox.kafka, false, outbox.kafka.enabled",
+    "outbox.kafka, orders, outbox.kafka.topics",
+    "outbox.kafka[0], orders, outbox.kafka.topics",
+    "outbox.inbox, billing, outbox.inbox.schema"
+  })
+  void should_name_a_key_when_a_group_has_a_value(String group, String value, String right) {
+    add(Map.of(group, value));
+
+    assertThatThrownBy(this::check).hasMessageContaining("rename it to " + right + ";");
   }
 
   @ParameterizedTest
@@ -64,13 +94,21 @@ class UnknownPropertiesTest {
         "OUTBOX_SERVICE_HOST",
         "OUTBOX_RELAY_PORT",
         "OUTBOX_KAFKA_PORT",
+        "OUTBOX_KAFKA",
+        "outbox",
+        "outbot.table",
+        "outbot.name",
+        "outbox2.table",
+        "inbox.table",
+        "app.outbox.kafka.topics",
+        "outbox-poller.table",
         "outbox.schema",
         "outbox.enabled",
         "outbox.poll-interval",
         "outbox.kafka.topic.orders"
       })
   void should_accept_a_right_or_an_unrelated_name(String name) {
-    add(Map.of(name, "1"));
+    add(Map.of(name, "own"));
 
     assertThatCode(this::check).doesNotThrowAnyException();
   }
@@ -95,7 +133,7 @@ class UnknownPropertiesTest {
   }
 
   private void add(Map<String, Object> properties) {
-    boolean isVariable = properties.keySet().iterator().next().startsWith("OUTBOX");
+    boolean isVariable = properties.keySet().iterator().next().startsWith("OUTB");
     String name = "source-" + environment.getPropertySources().size();
     environment
         .getPropertySources()
@@ -111,7 +149,8 @@ class UnknownPropertiesTest {
             OutboxProperties.class,
             KafkaSendProperties.class,
             RelayProperties.class,
-            ListenerProperties.class)
+            ListenerProperties.class,
+            Robot.class)
         .forEach(
             type -> beans.registerBeanDefinition(type.getName(), new RootBeanDefinition(type)));
     ConfigurationPropertySources.attach(environment);
