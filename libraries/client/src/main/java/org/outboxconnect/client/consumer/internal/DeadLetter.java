@@ -22,6 +22,10 @@ public record DeadLetter(
         : new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
   }
 
+  /** Explains why a record that reuses an event ID fails. */
+  public static final String REUSED_ID_PROBLEM =
+      "a record with another key or event type has the same event ID";
+
   /** Creates the dead letter of a record whose ID or payload cannot be read. */
   public static DeadLetter unreadable(Received record, String problem) {
     return new DeadLetter(record, DeadLetterReason.UNREADABLE, problem, 0);
@@ -35,7 +39,8 @@ public record DeadLetter(
     return new DeadLetter(
         record.identifiedByKeyAndType(),
         DeadLetterReason.REUSED_ID,
-        "a record with another key or event type has the same event ID. [Hint: redrive it, and give such records their own IDs with idFunction(…), in Spring Boot an IdFunction bean]",
+        REUSED_ID_PROBLEM
+            + ". [Hint: redrive it, and give such records their own IDs with idFunction(…), in Spring Boot an IdFunction bean]",
         0);
   }
 

@@ -2,6 +2,7 @@ package org.outboxconnect.spring.internal.idempotent;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -11,6 +12,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.InboxOutcome;
+import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -74,6 +76,7 @@ final class InboxAdvice implements MethodInterceptor {
             .filter(index -> !wasAppliedEarlier.get(index).getAsBoolean())
             .toArray();
     delivery.given = select(records, fresh);
+    refuseReusedIds(delivery, binding, ids, fresh);
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
@@ -104,6 +107,33 @@ final class InboxAdvice implements MethodInterceptor {
       binding.manualAcks().omitUnacknowledged(delivery, select(ids, fresh));
     }
     return result;
+  }
+
+  /**
+   * Fails the first record that only looks like a duplicate, because it has the event ID of a
+   * record with another key or event type.
+   */
+  private static void refuseReusedIds(
+      Delivery delivery, InboxBinding binding, List<List<UUID>> ids, int[] fresh) {
+    EventIdOwners.Check check = binding.owners().new Check(binding.inbox(), binding.manager());
+    TransactionSynchronizationManager.registerSynchronization(check);
+    int index = 0;
+    for (ConsumerRecord<?, ?> record : delivery.records) {
+      // Take the last ID, which a mirror shares with its original topic.
+      UUID id = ids.get(index).get(ids.get(index).size() - 1);
+      if (binding.usesEventId(record)) {
+        if (Arrays.binarySearch(fresh, index) >= 0) {
+          check.claim(id, record);
+        } else if (check.isReuse(id, record)) {
+          ReusedEventIdException reuse = new ReusedEventIdException();
+          throw delivery.container.isBatch()
+              ? new BatchListenerFailedException("A record reuses an event ID", reuse, record)
+              : reuse;
+        }
+      }
+      binding.noteContent(id, record);
+      index++;
+    }
   }
 
   /**

@@ -31,6 +31,7 @@ import org.outboxconnect.spring.internal.publish.JdbcInbox;
 import org.outboxconnect.spring.internal.publish.SpringDataMongoInbox;
 import org.outboxconnect.spring.internal.publish.TransactionInbox;
 import org.springframework.context.ApplicationContext;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
@@ -51,6 +52,8 @@ record InboxBinding(
     Inbox replays,
     TransactionInbox inbox,
     InboxListener metrics,
+    PlatformTransactionManager manager,
+    EventIdOwners owners,
     ReusedIds reused,
     DuplicateRuns duplicates,
     Map<String, String> mirroredTopics,
@@ -68,6 +71,7 @@ record InboxBinding(
   static InboxBinding of(
       IdempotentMethod method,
       @Nullable String group,
+      EventIdOwners owners,
       ReusedIds reused,
       ApplicationContext context) {
     String named =
@@ -85,6 +89,8 @@ record InboxBinding(
         Inbox.forConsumer(consumer),
         inbox,
         context.getBean(ConsumerStates.class).metrics(consumer),
+        (PlatformTransactionManager) method.manager(context),
+        owners,
         reused,
         new DuplicateRuns(consumer),
         properties.mirroredTopics(),
@@ -158,19 +164,35 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Warn if two different records have the same ID, because the second would be skipped as a
-    // duplicate. Records normally count as different if their checksums differ. That test does not
-    // work if the ID comes from a business key, which is the value of the id expression of
-    // @Idempotent. Two records with the same business key are real duplicates even if their content
-    // differs. They therefore count as different only if they go to different listener methods.
+    Map<String, String> replay = replayHeaders(record);
+    return ids.stream().map(id -> replays.idFor(id, replay)).toList();
+  }
+
+  /** Whether the record's IDs come from its header {@code eventId}. */
+  boolean usesEventId(ConsumerRecord<?, ?> record) {
+    Header header = record.headers().lastHeader(HeaderNames.EVENT_ID);
+    return !hasBusinessKey()
+        && header != null
+        && header.value() != null
+        && header.value().length > 0;
+  }
+
+  private boolean hasBusinessKey() {
+    return !method.annotation.id().isEmpty();
+  }
+
+  /**
+   * Warns if a record has the ID of an earlier record with other content, because it is skipped as
+   * a duplicate. Two records with the same business key are real duplicates even if their content
+   * differs. They therefore count as different only if they go to different listener methods.
+   */
+  void noteContent(UUID id, ConsumerRecord<?, ?> record) {
     reused.note(
-        ids.get(0),
-        key == null ? checksum(record) : method.method.hashCode(),
+        id,
+        hasBusinessKey() ? method.method.hashCode() : checksum(record),
         record.topic(),
         record.partition(),
         record.offset());
-    Map<String, String> replay = replayHeaders(record);
-    return ids.stream().map(id -> replays.idFor(id, replay)).toList();
   }
 
   /**

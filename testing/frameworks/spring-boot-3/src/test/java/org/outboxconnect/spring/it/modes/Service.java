@@ -93,6 +93,16 @@ final class Service implements AutoCloseable {
     producer.flush();
   }
 
+  /** Sends a record for each pair of a key and a value. All records have the same event ID. */
+  void sendWithOneId(String topic, String... keysAndValues) {
+    for (int i = 0; i < keysAndValues.length; i += 2) {
+      var record = new ProducerRecord<>(topic, keysAndValues[i], keysAndValues[i + 1]);
+      record.headers().add("eventId", new UUID(1, 2).toString().getBytes(UTF_8));
+      var _ = producer.send(record);
+    }
+    producer.flush();
+  }
+
   void awaitOffset(String group, String topic, long offset) {
     await()
         .atMost(Duration.ofSeconds(60))
