@@ -62,6 +62,7 @@ public final class OutboxWriter {
   private final WriteStatements statements;
   private final PayloadRules textPayloads;
   private final SqlWrites inserts;
+  private final BiPredicate<Connection, List<OutboxEvent>> diversion;
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
@@ -78,9 +79,13 @@ public final class OutboxWriter {
     inserts =
         new SqlWrites(builder.table, builder.mode, builder.locksAggregates, builder.isOneTable);
     textPayloads = payloads.forText(Integer.MAX_VALUE);
+    diversion = (connection, events) -> false;
   }
 
-  private OutboxWriter(OutboxWriter other, WriteStatements statements) {
+  private OutboxWriter(
+      OutboxWriter other,
+      WriteStatements statements,
+      BiPredicate<Connection, List<OutboxEvent>> diversion) {
     serializer = other.serializer;
     rules = other.rules;
     traceSource = other.traceSource;
@@ -88,6 +93,7 @@ public final class OutboxWriter {
     inserts = other.inserts;
     textPayloads = other.textPayloads;
     this.statements = statements;
+    this.diversion = diversion;
   }
 
   /** Whether {@link Builder#lockAggregates} is on. */
@@ -107,7 +113,19 @@ public final class OutboxWriter {
    *     caller already holds that aggregate's lock
    */
   public OutboxWriter withoutLocks(BiPredicate<String, String> isHeld) {
-    return new OutboxWriter(this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")));
+    return new OutboxWriter(
+        this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")), diversion);
+  }
+
+  /**
+   * Returns a copy of this writer that first offers the events of each append to a transaction
+   * framework. Only the framework knows whether the connection's transaction has already ended.
+   *
+   * @param diversion returns true if it has stored the events itself, so that the writer has
+   *     nothing left to do. It replaces any earlier diversion
+   */
+  public OutboxWriter divertedBy(BiPredicate<Connection, List<OutboxEvent>> diversion) {
+    return new OutboxWriter(this, statements, requireNonNull(diversion, "diversion"));
   }
 
   /**
@@ -167,6 +185,9 @@ public final class OutboxWriter {
     // thread changes the list.
     List<OutboxEvent> batch =
         Arrays.asList(requireNonNull(events, "events").toArray(new OutboxEvent[0]));
+    if (!batch.isEmpty() && diversion.test(connection, batch)) {
+      return;
+    }
     CallerTransaction.require(connection, describeAppend(batch.size()));
     if (!batch.isEmpty()) {
       Backend backend = Backend.of(connection);

@@ -10,7 +10,8 @@ public interface ReactiveOutbox {
 
   /**
    * Writes an event in the subscriber's transaction, and emits its ID. It fails with {@code
-   * IllegalTransactionStateException} if there is no transaction, or if the transaction has ended.
+   * IllegalTransactionStateException} if there is no transaction, or if the transaction has rolled
+   * back. After the commit, the event is stored separately, which is reported as a dual write.
    */
   default Mono<UUID> publish(Object event) {
     return publishAll(List.of(event)).map(ids -> ids.get(0));

@@ -46,7 +46,8 @@ public final class BeanNamesAutoConfiguration {
           """
           inboxConsumerRegistry inboxEventListeners inboxMetrics inboxPruning
           inboxTracing inboxTransactionRunner mongoOutbox outbox outboxClientFactoryCustomizer
-          outboxUnsafeListeners
+          outboxUnsafeListeners outboxAsyncCalls outboxLateAppends outboxLateListeners
+          outboxListedTopicsCheck outboxOutsideSends
           outboxCurrentTransaction outboxEventForwarder outboxHealthIndicator outboxHookCheck
           outboxHousekeeping outboxIdempotentCheck outboxIdempotentListeners outboxJsonCodec
           outboxMigrations outboxProducerChecks outboxProducerHooks outboxRelay outboxRelayConnection

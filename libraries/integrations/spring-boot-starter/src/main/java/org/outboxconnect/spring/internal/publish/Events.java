@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.outboxconnect.client.OutboxEvent;
@@ -79,9 +80,21 @@ public final class Events {
     return events.stream().map(OutboxEvent::id).toList();
   }
 
+  /**
+   * Returns the refusal for an {@code @Async} method that a transaction has called, if this is one.
+   */
+  static Optional<IllegalTransactionStateException> otherThread() {
+    SendPlace place = SendPlace.OTHER_THREAD;
+    return AsyncCalls.caller() == AsyncCalls.Caller.IN_TRANSACTION
+        ? Optional.of(
+            new IllegalTransactionStateException(
+                "Cannot publish %s. [Hint: %s]".formatted(place.situation, place.hint)))
+        : Optional.empty();
+  }
+
   static IllegalTransactionStateException noTransaction() {
     return new IllegalTransactionStateException(
         "Cannot publish: no transaction is active on the outbox's database. [Hint: publish inside the @Transactional method that changes your data, called through its Spring bean."
-            + " In a transaction callback or @TransactionalEventListener, use phase BEFORE_COMMIT, or @EventListener if an entity callback raises the event. The transaction must be that of the primary DataSource, or for ReactiveOutbox of the primary ConnectionFactory]");
+            + " If the data changes on another thread, publish in that thread's transaction. The transaction must be that of the primary DataSource, or for ReactiveOutbox of the primary ConnectionFactory]");
   }
 }

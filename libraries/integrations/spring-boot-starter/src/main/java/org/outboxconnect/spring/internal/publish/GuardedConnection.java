@@ -62,6 +62,15 @@ final class GuardedConnection {
   /** The connection, until somebody has taken it in order to close it. */
   private final AtomicReference<@Nullable Connection> unclosed = new AtomicReference<>();
 
+  private volatile boolean hasCommitted;
+
+  /** Whether the connection's transaction has committed, and no other has begun on it. */
+  static boolean isAfterCommit(Connection connection) {
+    return guards(connection)
+        && ((Handler) Proxy.getInvocationHandler(connection)).isAfterCommit()
+        && connection.isAutoCommit();
+  }
+
   static boolean guards(Connection connection) {
     return Proxy.isProxyClass(connection.getClass())
         && Proxy.getInvocationHandler(connection) instanceof Handler;
@@ -165,6 +174,10 @@ final class GuardedConnection {
       this.created = created;
     }
 
+    boolean isAfterCommit() {
+      return hasCommitted && gate.phase() == Phase.OPEN;
+    }
+
     @Override
     @SuppressWarnings("ReferenceEquality")
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) {
@@ -191,6 +204,8 @@ final class GuardedConnection {
         case "beginTransaction" -> gate.phase() == Phase.ROLLED_BACK ? call.get() : begin(command);
         case "createSavepoint" ->
             begin(command); // The driver sends BEGIN if no transaction is open.
+        case "commitTransaction" ->
+            Mono.from(command.get()).doOnSuccess(none -> hasCommitted = true);
         case "rollbackTransaction" ->
             end(Phase.ROLLING_BACK, command).doOnTerminate(() -> gate.advance(Phase.ROLLED_BACK));
         case "rollbackTransactionToSavepoint" -> end(Phase.OPEN, command);

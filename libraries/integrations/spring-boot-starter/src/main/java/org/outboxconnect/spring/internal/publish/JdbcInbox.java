@@ -1,6 +1,5 @@
 package org.outboxconnect.spring.internal.publish;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,16 +94,9 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
   }
 
   private Optional<SQLException> refusalOf(JdbcOutbox.Action trial) {
-    try (Connection connection = dataSource.getConnection()) {
-      boolean autoCommit = connection.getAutoCommit();
-      connection.setAutoCommit(false);
-      try {
-        trial.on(connection);
-        return Optional.empty();
-      } finally {
-        connection.rollback();
-        connection.setAutoCommit(autoCommit);
-      }
+    try {
+      JdbcOutbox.tryOut(dataSource, trial);
+      return Optional.empty();
     } catch (SQLException e) {
       return isRefusal(e) ? Optional.of(e) : Optional.empty();
     }

@@ -17,11 +17,13 @@ import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.PayloadStoreException;
+import org.outboxconnect.client.UnsupportedPayloadException;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -35,6 +37,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
   private final Events converter;
   private final OutboxWriter writer;
   private final SeparateTransaction separate;
+  private final OutsideSends outside;
   private final boolean flushes;
   private final BiConsumer<String, String> committed;
   private final @Nullable ManagedRelay relay;
@@ -44,6 +47,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
       TransactionTracker tracker,
       Events converter,
       SeparateTransaction separate,
+      OutsideSends outside,
       boolean flushes,
       BiConsumer<String, String> committed,
       @Nullable ManagedRelay relay) {
@@ -52,15 +56,24 @@ final class JdbcOutbox implements Outbox, RecordStore {
     this.tracker = tracker;
     tracker.guardRoutes(this.dataSource);
     this.converter = converter;
-    this.writer = converter.writer();
+    // This class checks the transaction itself, so it removes the check of LateAppends.
+    this.writer = converter.writer().divertedBy((connection, events) -> false);
     this.separate = separate;
+    this.outside = outside;
     this.flushes = flushes;
     this.committed = committed;
   }
 
   @Override
   public List<UUID> publishAll(Collection<?> events) {
-    Tracked transaction = transaction().orElseThrow(Events::noTransaction);
+    if (isTooLate()) {
+      List<OutboxEvent> late = converter.of(events);
+      outside.admit(late);
+      appendAlone(late);
+      return Events.ids(late);
+    }
+    Tracked transaction =
+        transaction().orElseThrow(() -> Events.otherThread().orElseGet(Events::noTransaction));
     if (flushes) {
       // Flush the pending JPA changes before writing the events. A polling relay keeps an
       // aggregate's events in order only if the aggregate's row is locked before the event is
@@ -68,6 +81,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
+    outside.admitIfHandedOver(batch);
     // An event must not overtake the sends that wait for the commit.
     write(batch, transaction, transaction.sends.waiting());
     return Events.ids(batch);
@@ -92,20 +106,39 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   @Override
-  public void appendAlone(OutboxEvent event) {
-    declareTopics(List.of(event));
+  public void appendAlone(List<OutboxEvent> events) {
+    appendAlone(writer, events);
+  }
+
+  /**
+   * Stores the events separately if the connection is that of a transaction that has ended, and
+   * returns whether it is.
+   */
+  boolean storeIfEnded(OutboxWriter chosen, Connection connection, List<OutboxEvent> events) {
+    boolean hasEnded =
+        TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder holder
+            && TransactionTracker.ownerOf(holder).filter(owner -> !owner.isOpen()).isPresent()
+            && DataSourceUtils.getTargetConnection(holder.getConnection())
+                .equals(DataSourceUtils.getTargetConnection(connection));
+    if (hasEnded) {
+      outside.admit(events);
+      appendAlone(chosen, events);
+    }
+    return hasEnded;
+  }
+
+  private void appendAlone(OutboxWriter chosen, List<OutboxEvent> events) {
+    declareTopics(events);
     List<Runnable> afterCommit = new ArrayList<>();
     try {
       separate.run(
           dataSource,
           connection -> {
-            // The event comes from a Kafka send that has not joined the application's transaction,
-            // so it is written in a separate transaction. Do not lock the aggregate here, even if
-            // outbox.lock-aggregates is set. The separate transaction changes no application data,
-            // so it has no change whose commit order the lock would protect. Taking the lock could
-            // also deadlock, because a transaction that holds the lock may be waiting for the Kafka
-            // send to complete.
-            writer.withoutLocks((type, id) -> true).append(connection, event);
+            // Do not lock the aggregates, even if outbox.lock-aggregates is set. The separate
+            // transaction changes no application data, so it has no change whose commit order the
+            // lock would protect. Taking the lock could also deadlock, because a transaction that
+            // holds the lock may be waiting for this write to complete.
+            chosen.withoutLocks((type, id) -> true).appendAll(connection, events);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
             }
@@ -114,7 +147,29 @@ final class JdbcOutbox implements Outbox, RecordStore {
       throw translate(e);
     }
     afterCommit.forEach(Runnable::run);
-    committed.accept(event.aggregateType(), event.eventType());
+    Committed.of(events, committed).forEach(Committed::run);
+  }
+
+  /**
+   * Whether the outbox accepts events for the topic. This method writes one and rolls it back,
+   * because a writer's role may not read the relay's list.
+   */
+  boolean acceptsTopic(String topic) throws SQLException {
+    OutboxEvent trial =
+        writer
+            .event()
+            .topic(topic)
+            .aggregateType("trial")
+            .aggregateId("trial")
+            .eventType("Trial")
+            .tombstone()
+            .build();
+    try {
+      tryOut(dataSource, same -> writer.withoutLocks((type, id) -> true).append(same, trial));
+      return true;
+    } catch (UnsupportedPayloadException refused) {
+      return false;
+    }
   }
 
   @Override
@@ -216,6 +271,20 @@ final class JdbcOutbox implements Outbox, RecordStore {
       throw translate(e);
     } finally {
       DataSourceUtils.releaseConnection(connection, dataSource);
+    }
+  }
+
+  /** Runs an action in a transaction of its own, and rolls that transaction back. */
+  static void tryOut(DataSource dataSource, Action trial) throws SQLException {
+    try (Connection connection = dataSource.getConnection()) {
+      boolean autoCommit = connection.getAutoCommit();
+      connection.setAutoCommit(false);
+      try {
+        trial.on(connection);
+      } finally {
+        connection.rollback();
+        connection.setAutoCommit(autoCommit);
+      }
     }
   }
 

@@ -39,6 +39,7 @@ public final class MongoPublishAutoConfiguration {
       MongoDatabaseFactory databases,
       OutboxWriter writer,
       OutboxProperties properties,
+      OutsideSends outside,
       Environment environment,
       BeanFactory beans) {
     if (RelayProperties.isEmbedded(environment)
@@ -51,6 +52,7 @@ public final class MongoPublishAutoConfiguration {
             databases,
             database -> MongoOutbox.of(client, database, properties.getTable(), writer),
             new Events(writer, beans),
+            outside,
             PublishAutoConfiguration.onCommit(beans));
     boolean installs =
         properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox();

@@ -1,15 +1,19 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.internal.CallSites;
 import org.outboxconnect.spring.internal.KafkaSendProperties.OutsideTransaction;
+import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.Requests;
+import org.outboxconnect.spring.internal.publish.AsyncCalls.Caller;
 import org.springframework.transaction.IllegalTransactionStateException;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Refuses or reports Kafka sends that go through the outbox, but may not have the effect that the
@@ -17,7 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>The main case is a send outside a transaction. Its record and the application's data do not
  * commit together, which is still a dual write. Such a send is refused if that cannot go unnoticed,
- * and otherwise its record is stored in a separate transaction. This class also reports a send in a
+ * and otherwise its record is stored in a separate transaction. An event that is published after
+ * its transaction has ended is treated in the same way. This class also reports a send in a
  * transaction that cannot commit, and a send whose record can arrive out of order.
  */
 final class OutsideSends {
@@ -26,35 +31,66 @@ final class OutsideSends {
 
   private final OutsideTransaction policy;
   private final Consumer<String> counter;
+  private final OutboxProperties properties;
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-  OutsideSends(OutsideTransaction policy, Consumer<String> counter) {
+  OutsideSends(OutsideTransaction policy, Consumer<String> counter, OutboxProperties properties) {
     this.policy = policy;
     this.counter = counter;
+    this.properties = properties;
   }
 
   /**
-   * Counts a send outside a transaction, and then throws or logs its call site once, as {@code
-   * outbox.kafka.outside-transaction} says.
+   * Counts events that do not commit with the application's data, and then throws or logs their
+   * call site once, as {@code outbox.kafka.outside-transaction} says.
    */
-  void admit(String topic) {
-    counter.accept(topic);
-    String site = callSite(topic);
+  void admit(List<OutboxEvent> events) {
+    admit(events, SendPlace.current(), OutsideSends::callSite);
+  }
+
+  /** Works like {@link #admit(List)} for a reactive chain, whose stack shows no call site. */
+  void admitReactive(List<OutboxEvent> events) {
+    admit(events, SendPlace.AFTER_REACTIVE_END, topic -> "ReactiveOutbox");
+  }
+
+  /**
+   * Calls {@link #admit(List)} if a transaction has handed this work to an {@code @Async} method.
+   * Call it for events that are written in a transaction, which is then not the caller's.
+   */
+  void admitIfHandedOver(List<OutboxEvent> events) {
+    if (AsyncCalls.caller() == Caller.IN_TRANSACTION) {
+      admit(events);
+    }
+  }
+
+  private void admit(List<OutboxEvent> events, SendPlace place, UnaryOperator<String> siteOf) {
+    List<String> topics = events.stream().map(this::topicOf).toList();
+    topics.forEach(counter);
+    topics.stream().findFirst().ifPresent(topic -> report(siteOf.apply(topic), topic, place));
+  }
+
+  private String topicOf(OutboxEvent event) {
+    return event.topic().orElseGet(() -> properties.topicOf(event.aggregateType()));
+  }
+
+  private void report(String site, String topic, SendPlace place) {
     if (policy == OutsideTransaction.FAIL) {
       throw new IllegalTransactionStateException(
-          describe(site, topic, "and outbox.kafka.outside-transaction is fail"));
+          describe(site, topic, place, "and outbox.kafka.outside-transaction is fail"));
     } else if (policy == OutsideTransaction.AUTO && isSafeToRefuse()) {
       throw new IllegalTransactionStateException(
           describe(
               site,
               topic,
+              place,
               "so the record would not commit together with any change. If that is intended, set outbox.kafka.outside-transaction=warn"));
-    } else if (logged.size() < MAX_CALL_SITES && logged.add(site)) {
+    } else if (logged.size() < MAX_CALL_SITES && logged.add(place + " " + site)) {
       LOG.warn(
           describe(
               site,
               topic,
-              "so the record is stored separately from any change. This call site is logged once"));
+              place,
+              "so the record is stored separately, which is a dual write. This call site is logged once"));
     }
   }
 
@@ -109,30 +145,8 @@ final class OutsideSends {
         .orElse("Spring, for a reply, a dead letter or an asynchronous send to " + topic + ",");
   }
 
-  private static String describe(String site, String topic, String consequence) {
-    String situation = "outside a transaction";
-    String hint =
-        "add @Transactional to the method that changes the data and sends, and call it through its Spring bean";
-    if (Requests.isSending()) {
-      situation = "as a request, whose reply cannot wait for a commit";
-      hint = "remove the topic of a ReplyingKafkaTemplate from outbox.kafka.topics";
-    } else if (TransactionTracker.all().limit(1).anyMatch(Tracked::hasRolledBack)) {
-      situation = "after its transaction has rolled back";
-      hint =
-          "that suits a failure notice; to declare it, send in a method with @Transactional(propagation = REQUIRES_NEW)";
-    } else if (TransactionTracker.hasJustEnded()) {
-      situation = "after its transaction has ended";
-      hint =
-          "send inside the transaction; in a @TransactionalEventListener, use phase BEFORE_COMMIT."
-              + " That phase never runs for an event that an entity callback or another BEFORE_COMMIT listener raises, so use @EventListener for those";
-    } else if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      situation = "in a read-only transaction";
-      hint = "remove readOnly from @Transactional";
-    } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
-      situation = "in a transaction that is not on the outbox's database";
-      hint = "use the transaction manager bean of the primary DataSource";
-    }
+  private static String describe(String site, String topic, SendPlace place, String consequence) {
     return "%s sends to topic [%s] %s, %s. [Hint: %s]"
-        .formatted(site, topic, situation, consequence, hint);
+        .formatted(site, topic, place.situation, consequence, place.hint);
   }
 }

@@ -57,6 +57,23 @@ public final class PublishAutoConfiguration {
   }
 
   @Bean
+  static AsyncCalls outboxAsyncCalls() {
+    return new AsyncCalls();
+  }
+
+  @Bean
+  static LateAppends outboxLateAppends(ObjectProvider<Outbox> outbox) {
+    return new LateAppends(outbox);
+  }
+
+  @Bean
+  OutsideSends outboxOutsideSends(
+      KafkaSendProperties sends, OutboxProperties properties, BeanFactory beans) {
+    Consumer<String> counter = hasMeters() ? Meters.outsideCounter(beans) : topic -> {};
+    return new OutsideSends(sends.outsideTransaction(), counter, properties);
+  }
+
+  @Bean
   JsonCodec outboxJsonCodec(BeanFactory beans) {
     return JsonCodec.of(beans);
   }
@@ -102,6 +119,7 @@ public final class PublishAutoConfiguration {
       DataSource dataSource,
       TransactionTracker tracker,
       OutboxWriter writer,
+      OutsideSends outside,
       OutboxProperties properties,
       BeanFactory beans) {
     JdbcOutbox outbox =
@@ -110,6 +128,7 @@ public final class PublishAutoConfiguration {
             tracker,
             new Events(writer, beans),
             new SeparateTransaction(beans.getBeanProvider(DataSourcePoolMetadataProvider.class)),
+            outside,
             properties.isFlushBeforePublish(),
             onCommit(beans),
             beans.getBeanProvider(ManagedRelay.class).getIfAvailable());
@@ -131,15 +150,12 @@ public final class PublishAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   CurrentTransaction outboxCurrentTransaction(
-      ObjectProvider<Outbox> outbox, KafkaSendProperties sends, BeanFactory beans) {
+      ObjectProvider<Outbox> outbox, KafkaSendProperties sends, OutsideSends outside) {
     if (!sends.topics().isEmpty() && !isPresent("org.springframework.kafka.core.KafkaTemplate")) {
       throw new IllegalStateException(
           "outbox.kafka.topics is set, but the application does not use Spring for Apache Kafka. [Hint: replace its KafkaProducer with an OutboxProducer on the CurrentTransaction bean, and list the topics in the relay's explicit.topics]");
     }
-    Consumer<String> counter = hasMeters() ? Meters.outsideCounter(beans) : topic -> {};
-    return new SpringTransaction(
-        SingletonSupplier.of(outbox::getObject)::obtain,
-        new OutsideSends(sends.outsideTransaction(), counter));
+    return new SpringTransaction(SingletonSupplier.of(outbox::getObject)::obtain, outside);
   }
 
   @Bean
@@ -201,12 +217,21 @@ public final class PublishAutoConfiguration {
     }
 
     @Bean
+    static LateListeners outboxLateListeners() {
+      return new LateListeners();
+    }
+
+    @Bean
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(ConnectionFactory.class)
     ReactiveOutbox reactiveOutbox(
-        ConnectionFactory connections, OutboxWriter writer, BeanFactory beans) {
+        ConnectionFactory connections,
+        OutboxWriter writer,
+        OutsideSends outside,
+        BeanFactory beans) {
       boolean uploads = beans.getBeanProvider(PayloadStore.class).stream().findAny().isPresent();
-      return new R2dbcOutbox(connections, new Events(writer, beans), uploads, onCommit(beans));
+      return new R2dbcOutbox(
+          connections, new Events(writer, beans), outside, uploads, onCommit(beans));
     }
   }
 }

@@ -22,6 +22,7 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.springframework.dao.InvalidDataAccessResourceUsageException;
 import org.springframework.r2dbc.connection.ConnectionFactoryUtils;
+import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionSynchronization;
@@ -58,17 +59,20 @@ final class R2dbcOutbox implements ReactiveOutbox {
   private final ConnectionFactory connections;
   private final Events converter;
   private final OutboxWriter writer;
+  private final OutsideSends outside;
   private final boolean uploads;
   private final BiConsumer<String, String> committed;
 
   R2dbcOutbox(
       ConnectionFactory connections,
       Events converter,
+      OutsideSends outside,
       boolean uploads,
       BiConsumer<String, String> committed) {
     this.connections = connections;
     this.converter = converter;
     this.writer = converter.writer();
+    this.outside = outside;
     this.uploads = uploads;
     this.committed = committed;
   }
@@ -82,18 +86,50 @@ final class R2dbcOutbox implements ReactiveOutbox {
               "ReactiveOutbox needs PostgreSQL, and the database is %s. [Hint: publish with Outbox in a JDBC transaction]"
                   .formatted(database)));
     }
+    boolean isInLateListener = LateListeners.isRunning();
     return TransactionSynchronizationManager.forCurrentTransaction()
-        .onErrorMap(NoTransactionException.class, none -> Events.noTransaction())
-        .filter(transaction ->
-            transaction.isSynchronizationActive() && transaction.hasResource(connections))
-        .flatMap(transaction ->
-            ConnectionFactoryUtils.getConnection(connections)
-                // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit()
-                // shows the server's state: it is false only while the server has a transaction
-                // open.
-                .filter(connection -> !connection.isAutoCommit())
-                .flatMap(connection -> write(transaction, connection, converter.of(events))))
+        .flatMap(transaction -> publishIn(transaction, events))
+        .onErrorResume(
+            NoTransactionException.class,
+            none -> isInLateListener ? publishOnNewConnection(events) : Mono.empty())
         .switchIfEmpty(Mono.error(Events::noTransaction));
+  }
+
+  /** Completes without a value if the transaction is not open, and has not committed either. */
+  private Mono<List<UUID>> publishIn(
+      TransactionSynchronizationManager transaction, Collection<?> events) {
+    if (!(transaction.getResource(connections) instanceof ConnectionHolder holder)) {
+      return Mono.empty();
+    } else if (GuardedConnection.isAfterCommit(holder.getConnection())) {
+      // Reuse the connection, because callbacks that wait for a second one can exhaust the pool.
+      return writeAlone(holder.getConnection(), converter.of(events));
+    } else if (!transaction.isSynchronizationActive()) {
+      return Mono.empty();
+    }
+    return ConnectionFactoryUtils.getConnection(connections)
+        // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit() shows the
+        // server's state: it is false only while the server has a transaction open.
+        .filter(connection -> !connection.isAutoCommit())
+        .flatMap(connection -> write(transaction, connection, converter.of(events)));
+  }
+
+  private Mono<List<UUID>> publishOnNewConnection(Collection<?> events) {
+    List<OutboxEvent> batch = converter.of(events);
+    return Mono.usingWhen(
+        connections.create(), connection -> writeAlone(connection, batch), Connection::close);
+  }
+
+  /** Writes and commits the events of a transaction that has ended. */
+  private Mono<List<UUID>> writeAlone(Connection connection, List<OutboxEvent> batch) {
+    outside.admitReactive(batch);
+    return commandsOf(writer.withoutLocks((type, id) -> true), batch)
+        .flatMapIterable(commands -> commands)
+        .concatMap(command -> statement(connection, command, "$1").execute())
+        .concatMap(Result::getRowsUpdated)
+        .then(Mono.defer(() -> Mono.from(connection.commitTransaction())))
+        .onErrorMap(R2dbcException.class, R2dbcOutbox::translate)
+        .doOnSuccess(none -> Committed.of(batch, committed).forEach(Committed::run))
+        .thenReturn(Events.ids(batch));
   }
 
   /** Whether a connection factory with this name in its metadata may lead to PostgreSQL. */
@@ -118,11 +154,19 @@ final class R2dbcOutbox implements ReactiveOutbox {
             return Mono.fromRunnable(() -> reports.forEach(Committed::run));
           }
         });
+    return commandsOf(writer, batch)
+        .flatMapMany(commands -> run(connection, commands))
+        .onErrorMap(R2dbcException.class, R2dbcOutbox::translate)
+        .then(Mono.just(Events.ids(batch)));
+  }
+
+  private Mono<List<OutboxWriter.Command>> commandsOf(
+      OutboxWriter chosen, List<OutboxEvent> batch) {
     return Flux.deferContextual(
             context -> {
               // Make the subscriber's Micrometer observation current while the writer builds its
               // SQL commands, because the writer reads the trace context from the current thread.
-              Supplier<List<OutboxWriter.Command>> commands = () -> writer.commands(batch);
+              Supplier<List<OutboxWriter.Command>> commands = () -> chosen.commands(batch);
               Optional<Observation> observation = context.getOrEmpty("micrometer.observation");
               return Flux.fromIterable(
                   observation.map(current -> current.scoped(commands)).orElseGet(commands));
@@ -131,10 +175,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
         // a payload. Build them on another thread in that case, so that the upload does not block
         // the driver's event loop.
         .subscribeOn(uploads ? Schedulers.boundedElastic() : Schedulers.immediate())
-        .collectList()
-        .flatMapMany(commands -> run(connection, commands))
-        .onErrorMap(R2dbcException.class, R2dbcOutbox::translate)
-        .then(Mono.just(Events.ids(batch)));
+        .collectList();
   }
 
   /**
@@ -154,7 +195,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .single()
         .flatMapMany(transaction ->
             Flux.fromIterable(commands)
-                .concatMap(command -> statement(connection, command, transaction).execute())
+                .concatMap(command -> checked(connection, command, transaction).execute())
                 .concatMap(Result::getRowsUpdated));
   }
 
@@ -171,19 +212,23 @@ final class R2dbcOutbox implements ReactiveOutbox {
         : ConnectionFactoryUtils.convertR2dbcException("Outbox", null, failure);
   }
 
-  private static Statement statement(
+  private static Statement checked(
       Connection connection, OutboxWriter.Command command, String transaction) {
     int last = command.parameters().size() + 1;
+    return statement(connection, command, FIRST_PARAMETER.formatted(last))
+        .bind(last - 1, transaction);
+  }
+
+  private static Statement statement(
+      Connection connection, OutboxWriter.Command command, String firstParameter) {
     AtomicInteger number = new AtomicInteger();
     String sql =
         PARAMETER
             .matcher(command.sql())
             .replaceAll(match ->
                 Matcher.quoteReplacement(
-                    number.incrementAndGet() == 1
-                        ? FIRST_PARAMETER.formatted(last)
-                        : "$" + number.get()));
-    Statement statement = connection.createStatement(sql).bind(last - 1, transaction);
+                    number.incrementAndGet() == 1 ? firstParameter : "$" + number.get()));
+    Statement statement = connection.createStatement(sql);
     for (int i = 0; i < command.parameters().size(); i++) {
       statement.bind(i, command.parameters().get(i));
     }

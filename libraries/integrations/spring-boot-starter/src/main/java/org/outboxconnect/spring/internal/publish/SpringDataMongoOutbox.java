@@ -31,6 +31,7 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoOutbox> create;
   private final Events converter;
+  private final OutsideSends outside;
   private final BiConsumer<String, String> committed;
 
   /**
@@ -43,11 +44,13 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
       MongoDatabaseFactory databases,
       Function<String, MongoOutbox> create,
       Events converter,
+      OutsideSends outside,
       BiConsumer<String, String> committed) {
     SpringInternals.MONGO_SESSION.verify();
     this.databases = databases;
     this.create = create;
     this.converter = converter;
+    this.outside = outside;
     this.committed = committed;
   }
 
@@ -57,18 +60,29 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
 
   @Override
   public List<UUID> publishAll(Collection<?> events) {
+    if (isTooLate()) {
+      List<OutboxEvent> late = converter.of(events);
+      outside.admit(late);
+      appendAlone(late);
+      return Events.ids(late);
+    }
     Tracked transaction =
         transaction()
-            .orElseThrow(() ->
-                new IllegalTransactionStateException(
-                    "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]"));
+            .orElseThrow(
+                () -> Events.otherThread().orElseGet(SpringDataMongoOutbox::noTransaction));
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalTransactionStateException(
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");
     }
     List<OutboxEvent> batch = converter.of(events);
+    outside.admitIfHandedOver(batch);
     write(batch, transaction);
     return Events.ids(batch);
+  }
+
+  private static IllegalTransactionStateException noTransaction() {
+    return new IllegalTransactionStateException(
+        "Cannot publish: no MongoDB transaction is active. [Hint: define a MongoTransactionManager bean, and publish inside the @Transactional method that changes your data, called through its Spring bean]");
   }
 
   @Override
@@ -82,19 +96,19 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   }
 
   @Override
-  public void appendAlone(OutboxEvent event) {
+  public void appendAlone(List<OutboxEvent> events) {
     try (ClientSession session = databases.getSession(ClientSessionOptions.builder().build())) {
       session.withTransaction(
           () -> {
-            current().append(session, event);
-            return event;
+            current().appendAll(session, events);
+            return events;
           },
           TransactionOptions.builder()
               .writeConcern(WriteConcern.MAJORITY)
               .readPreference(ReadPreference.primary())
               .build());
     }
-    committed.accept(event.aggregateType(), event.eventType());
+    Committed.of(events, committed).forEach(Committed::run);
   }
 
   @Override

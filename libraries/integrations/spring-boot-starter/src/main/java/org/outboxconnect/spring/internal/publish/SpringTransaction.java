@@ -1,5 +1,6 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -8,7 +9,6 @@ import org.outboxconnect.client.CurrentTransaction;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.Requests;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Connects {@code OutboxProducer}, the Kafka producer that writes its records to the outbox, to
@@ -20,8 +20,7 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
 
   private Optional<Tracked> writable() {
     return outbox.get() instanceof RecordStore store
-            && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        ? store.transaction()
+        ? store.writableTransaction()
         : Optional.empty();
   }
 
@@ -42,10 +41,11 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
       if (transaction.execution.isRollbackOnly()) {
         outside.reportDoomed(event.topic().orElseThrow());
       }
+      outside.admitIfHandedOver(List.of(event));
       store.append(event, transaction);
     } else {
-      outside.admit(event.topic().orElseThrow());
-      store.appendAlone(event);
+      outside.admit(List.of(event));
+      store.appendAlone(List.of(event));
     }
   }
 

@@ -21,6 +21,8 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @Tag("extended")
@@ -42,7 +44,7 @@ class MongoPublishIT {
   }
 
   @Test
-  void should_publish_only_with_the_commit_of_a_spring_data_transaction() {
+  void should_publish_only_with_or_after_the_commit_of_a_spring_data_transaction() {
     try (MongoServer server = MongoServer.start(1);
         ConfigurableApplicationContext app =
             new SpringApplicationBuilder(App.class)
@@ -63,6 +65,15 @@ class MongoPublishIT {
         });
       }
 
+      transactions.executeWithoutResult(transaction ->
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  outbox.publish(OutboxEvent.of("order", "late", "OrderPlaced", "{}"));
+                }
+              }));
+
       assertThatThrownBy(
               () -> outbox.publish(OutboxEvent.of("order", "outside", "OrderPlaced", "{}")))
           .isInstanceOf(IllegalTransactionStateException.class);
@@ -72,7 +83,7 @@ class MongoPublishIT {
                   readOnly -> outbox.publish(OutboxEvent.of("order", "read", "OrderRead", "{}"))))
           .hasMessageContaining("read-only");
       assertThat(mongo.getCollection("outbox").distinct("aggregate_id", String.class))
-          .containsExactly("committed");
+          .containsExactlyInAnyOrder("committed", "late");
       assertThat(mongo.getCollection("orders").distinct("_id", String.class))
           .containsExactly("committed");
     }

@@ -206,18 +206,15 @@ class SendsInTransactionsIT {
 
   @Test
   @SoakOnBoot3
-  void should_refuse_publish_when_hibernate_has_committed() {
+  void should_store_a_published_event_when_hibernate_has_committed() {
     Sender app = postgres().get(1);
     Outbox outbox = app.context.getBean(Outbox.class);
-    List<Throwable> thrown = new ArrayList<>();
-    app.phases.choose(
-        Phase.POST_COMMIT_INSERT,
-        () ->
-            thrown.add(catchThrowable(() -> outbox.publish(OutboxEvent.of("a", "b", "C", "{}")))));
+    OutboxEvent event = OutboxEvent.of("a", "b", "C", "{}");
+    app.phases.choose(Phase.POST_COMMIT_INSERT, () -> outbox.publish(event));
 
     inTransaction(app, "jpa", () -> app.entities.persist(new Note("published", () -> {})));
 
-    assertThat(thrown).singleElement().isInstanceOf(IllegalTransactionStateException.class);
+    assertThat(app.jdbc.queryForList("SELECT FROM outbox WHERE id = ?", event.id())).hasSize(1);
   }
 
   @Test

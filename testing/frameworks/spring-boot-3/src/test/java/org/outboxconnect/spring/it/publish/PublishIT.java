@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.math.BigDecimal;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -220,21 +219,9 @@ class PublishIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "false, 'beforeCommit,afterCommit refused,afterCompletion refused'",
-    "true, afterCompletion refused"
-  })
-  void should_accept_only_the_callback_before_the_commit(boolean rollsBack, String expected) {
-    List<String> calls = new ArrayList<>();
-    Consumer<String> publish =
-        phase -> {
-          try {
-            outbox.publish(new StatusChanged("1", phase));
-            calls.add(phase);
-          } catch (IllegalTransactionStateException refused) {
-            calls.add(phase + " refused");
-          }
-        };
+  @CsvSource({"false, 'beforeCommit,afterCommit,afterCompletion'", "true, afterCompletion"})
+  void should_store_the_event_of_each_callback(boolean rollsBack, String expected) {
+    Consumer<String> publish = phase -> outbox.publish(new StatusChanged("1", phase));
     transactions.executeWithoutResult(status -> {
       TransactionSynchronizationManager.registerSynchronization(
           new TransactionSynchronization() {
@@ -258,8 +245,7 @@ class PublishIT {
       }
     });
 
-    assertThat(String.join(",", calls)).isEqualTo(expected);
-    assertThat(events("payload ->> 'status'")).hasSize(rollsBack ? 0 : 1);
+    assertThat(String.join(",", events("payload ->> 'status'"))).isEqualTo(expected);
   }
 
   @Test

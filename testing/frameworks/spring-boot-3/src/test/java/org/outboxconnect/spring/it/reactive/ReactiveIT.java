@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
@@ -23,10 +22,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.IllegalTransactionStateException;
-import org.springframework.transaction.reactive.TransactionSynchronization;
-import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
-import reactor.core.publisher.Mono;
 
 @Tag("extended")
 class ReactiveIT {
@@ -64,22 +60,6 @@ class ReactiveIT {
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       ReactiveOutbox outbox = app.getBean(ReactiveOutbox.class);
       TransactionalOperator transactions = app.getBean(TransactionalOperator.class);
-      AtomicReference<Throwable> afterCommit = new AtomicReference<>();
-      Mono<Void> publishAfterCommit =
-          TransactionSynchronizationManager.forCurrentTransaction()
-              .doOnNext(transaction ->
-                  transaction.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public Mono<Void> afterCommit() {
-                          return outbox
-                              .publish(new OrderPlaced("late"))
-                              .doOnError(afterCommit::set)
-                              .onErrorComplete()
-                              .then();
-                        }
-                      }))
-              .then();
 
       UUID id = transactions.transactional(outbox.publish(new OrderPlaced("committed"))).block();
       assertThatThrownBy(() ->
@@ -92,8 +72,6 @@ class ReactiveIT {
           .hasMessageContaining("SELECT 1 / 0");
       assertThatThrownBy(() -> outbox.publish(new OrderPlaced("outside")).block())
           .isInstanceOf(IllegalTransactionStateException.class);
-      transactions.transactional(publishAfterCommit).block();
-      assertThat(afterCommit.get()).isInstanceOf(IllegalTransactionStateException.class);
 
       assertThat(
               new JdbcTemplate(database.dataSource())

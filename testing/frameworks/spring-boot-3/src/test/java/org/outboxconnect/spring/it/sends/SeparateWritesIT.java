@@ -1,0 +1,275 @@
+package org.outboxconnect.spring.it.sends;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.spring.AggregateEvent;
+import org.outboxconnect.spring.AggregateId;
+import org.outboxconnect.spring.Outbox;
+import org.outboxconnect.spring.it.Servers;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.core.task.SyncTaskExecutor;
+import org.springframework.core.task.TaskExecutor;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/**
+ * What default settings do with an event that is written after the commit, or on another thread.
+ */
+@Tag("extended")
+@ExtendWith(OutputCaptureExtension.class)
+class SeparateWritesIT {
+  private static final String TOPIC = "order.events";
+  private static ConfigurableApplicationContext app;
+  private static Service service;
+  private static JdbcTemplate jdbc;
+  private static PlatformTransactionManager jdbcManager;
+  private double countAtStart;
+
+  @AggregateEvent(aggregate = "order")
+  record OrderPlaced(@AggregateId String id) {}
+
+  record Committed(Runnable work) {}
+
+  record CommittedElsewhere(Runnable work) {}
+
+  record CommittedReadOnly(Runnable work) {}
+
+  @EnableAsync
+  @Import(Service.class)
+  static class Application {
+    @Bean
+    TaskExecutor taskExecutor() {
+      return new SimpleAsyncTaskExecutor();
+    }
+
+    @Bean
+    TaskExecutor sameThread() {
+      return new SyncTaskExecutor();
+    }
+  }
+
+  static class Service {
+    @TransactionalEventListener
+    public void on(Committed event) {
+      event.work.run();
+    }
+
+    @Async
+    @TransactionalEventListener
+    public void on(CommittedElsewhere event) {
+      event.work.run();
+    }
+
+    @TransactionalEventListener
+    @Transactional(propagation = Propagation.REQUIRES_NEW, readOnly = true)
+    public void on(CommittedReadOnly event) {
+      event.work.run();
+    }
+
+    @Async
+    public CompletableFuture<Void> async(Runnable work) {
+      work.run();
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Async
+    @Transactional
+    public CompletableFuture<Void> asyncInTransaction(Runnable work) {
+      work.run();
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Async("sameThread")
+    public void onSameThread(Runnable work) {
+      work.run();
+    }
+  }
+
+  @BeforeAll
+  static void start() {
+    Servers.Database database = Servers.newDatabase();
+    Map<String, Object> properties = database.properties();
+    properties.put("spring.kafka.bootstrap-servers", Servers.broker().bootstrapServers());
+    properties.put("outbox.kafka.topics", TOPIC);
+    properties.put("outbox.relay.enabled", true);
+    properties.put("logging.level.org.apache.kafka", "off");
+    app = Servers.start(Application.class, properties);
+    service = app.getBean(Service.class);
+    jdbc = new JdbcTemplate(database.dataSource());
+    jdbcManager =
+        (PlatformTransactionManager)
+            app.getBeanFactory()
+                .initializeBean(new JdbcTransactionManager(app.getBean(DataSource.class)), "jdbc");
+  }
+
+  @AfterAll
+  static void stop() {
+    app.close();
+  }
+
+  @BeforeEach
+  void clear() {
+    jdbc.execute("DELETE FROM outbox");
+    countAtStart += counted();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "jpa, send",
+    "jpa, publish",
+    "jpa, publishEvent",
+    "jpa, append",
+    "jdbc, publish",
+    "jdbc, append"
+  })
+  void should_store_and_count_the_events_of_a_default_listener(String manager, String way) {
+    TransactionTemplate transactions =
+        manager.equals("jpa") ? transactions() : new TransactionTemplate(jdbcManager);
+
+    for (int order = 0; order < 10; order++) {
+      transactions.executeWithoutResult(_ -> app.publishEvent(new Committed(() -> write(way))));
+    }
+
+    assertThat(stored()).isEqualTo(10);
+    assertThat(counted()).isEqualTo(10);
+  }
+
+  @Test
+  void should_store_and_count_the_events_of_an_asynchronous_or_read_only_listener(
+      CapturedOutput log) {
+    List<OrderPlaced> two = IntStream.range(0, 2).mapToObj(n -> new OrderPlaced("o" + n)).toList();
+    Runnable publish = () -> app.getBean(Outbox.class).publishAll(two);
+
+    transactions()
+        .executeWithoutResult(_ -> {
+          app.publishEvent(new CommittedElsewhere(publish));
+          app.publishEvent(new CommittedReadOnly(publish));
+        });
+
+    await().untilAsserted(() -> assertThat(stored()).isEqualTo(4));
+    assertThat(counted()).isEqualTo(4);
+    assertThat(log).contains("sends to topic [order.events]", "BEFORE_COMMIT");
+  }
+
+  @Test
+  @SuppressWarnings("unchecked")
+  void should_name_the_thread_when_a_transaction_calls_an_async_sender(CapturedOutput log) {
+    transactions()
+        .executeWithoutResult(_ ->
+            service
+                .async(() -> app.getBean(KafkaTemplate.class).send(TOPIC, "value").join())
+                .join());
+
+    assertThat(counted()).isOne();
+    assertThat(log).contains("on another thread", "into the caller's transaction");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"send", "publish"})
+  void should_still_report_an_async_sender_that_has_its_own_transaction(
+      String way, CapturedOutput log) {
+    transactions()
+        .executeWithoutResult(sale -> {
+          service.asyncInTransaction(() -> write(way)).join();
+          sale.setRollbackOnly();
+        });
+
+    assertThat(counted()).isOne();
+    assertThat(log).contains("on another thread", "into the caller's transaction");
+  }
+
+  @Test
+  void should_refuse_publish_on_another_thread_while_the_caller_can_roll_back() {
+    assertThatThrownBy(() ->
+            transactions().executeWithoutResult(_ -> service.async(() -> write("publish")).join()))
+        .hasMessageContainingAll("on another thread", "into the caller's transaction");
+
+    assertThat(stored()).isZero();
+  }
+
+  @Test
+  void should_not_report_an_async_method_that_takes_no_send_from_a_transaction() {
+    Runnable job = () -> service.asyncInTransaction(() -> write("send")).join();
+
+    job.run();
+    transactions()
+        .executeWithoutResult(_ -> {
+          service.onSameThread(() -> write("send"));
+          app.publishEvent(new Committed(job));
+        });
+
+    assertThat(stored()).isEqualTo(3);
+    assertThat(counted()).isZero();
+  }
+
+  @SuppressWarnings("unchecked")
+  private static void write(String way) {
+    switch (way) {
+      case "send" -> app.getBean(KafkaTemplate.class).send(TOPIC, "value").join();
+      case "publish" -> app.getBean(Outbox.class).publish(new OrderPlaced("o-1"));
+      case "publishEvent" -> app.publishEvent(new OrderPlaced("o-1"));
+      default -> app.getBean(JdbcTemplate.class).execute(append());
+    }
+  }
+
+  private static ConnectionCallback<Void> append() {
+    return connection -> {
+      app.getBean(OutboxWriter.class)
+          .append(connection, OutboxEvent.of("order", "o-1", "OrderPlaced", "{}"));
+      return null;
+    };
+  }
+
+  private static TransactionTemplate transactions() {
+    return app.getBean(TransactionTemplate.class);
+  }
+
+  private static int stored() {
+    return jdbc.queryForList("SELECT FROM outbox").size();
+  }
+
+  private double counted() {
+    return app
+            .getBean(MeterRegistry.class)
+            .find("outbox.kafka.outside.transaction")
+            .tag("topic", TOPIC)
+            .counters()
+            .stream()
+            .mapToDouble(Counter::count)
+            .sum()
+        - countAtStart;
+  }
+}
