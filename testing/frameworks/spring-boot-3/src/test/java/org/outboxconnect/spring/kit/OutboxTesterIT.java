@@ -44,6 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
     properties = {
       "spring.main.banner-mode=off",
       "logging.level.root=warn",
+      "outbox.kafka.topics=receipts",
       "outbox.payload-store.threshold=1KB",
       "outbox.payload-store.max-size=2KB",
       "spring.flyway.enabled=false",

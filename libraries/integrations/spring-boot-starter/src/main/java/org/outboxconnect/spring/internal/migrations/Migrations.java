@@ -319,15 +319,12 @@ public final class Migrations implements InitializingBean {
    */
   private String installCommand(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
-    Map<String, Object> session =
-        new JdbcTemplate(database)
-            .queryForMap(
-                "SELECT current_user::text AS role, coalesce(?, current_schema(), 'public') AS home",
-                schema);
-    String role = TerminalText.shellWord(String.valueOf(session.get("role")));
-    String command =
-        "outboxctl install --url ADMIN_URL --schema "
-            + TerminalText.shellWord(String.valueOf(session.get("home")));
+    String role =
+        TerminalText.shellWord(
+            String.valueOf(
+                new JdbcTemplate(database)
+                    .queryForObject("SELECT current_user::text", String.class)));
+    String command = installIn(database, schema);
     if (scripts == SchemaScripts.INBOX) {
       return command + " --inbox-only --consumer %1$s --housekeeper %1$s".formatted(role);
     }
@@ -337,6 +334,25 @@ public final class Migrations implements InitializingBean {
             ? " --relay polling --db-user " + role
             : " --connect CONNECT_URL" + topicsOption())
         + (properties.getMigrations().isInbox() ? " --inbox --consumer " + role : "");
+  }
+
+  /** Returns the command that makes a connector accept the topics of {@link #withTopics}. */
+  public String commandForTopics() {
+    Matcher table = DEFAULT_TABLE.matcher(properties.getTable());
+    String install =
+        table.matches()
+            ? installIn(dataSource, table.group(1))
+            : "outboxctl install --url ADMIN_URL --outbox "
+                + TerminalText.shellWord(properties.getTable());
+    return install + " --connect CONNECT_URL" + topicsOption();
+  }
+
+  private static String installIn(DataSource database, @Nullable String schema) {
+    String home =
+        new JdbcTemplate(database)
+            .queryForObject("SELECT coalesce(?, current_schema(), 'public')", String.class, schema);
+    return "outboxctl install --url ADMIN_URL --schema "
+        + TerminalText.shellWord(String.valueOf(home));
   }
 
   private String topicsOption() {

@@ -25,7 +25,9 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -126,6 +128,14 @@ final class Application implements AutoCloseable {
               new StringSerializer()));
     }
 
+    @Bean
+    @ConditionalOnProperty("test.allows-topic")
+    SmartInitializingSingleton allowTopic() {
+      return () ->
+          owner.direct.forEach(
+              shard -> new JdbcTemplate(shard).execute("SELECT outbox_allow_topics('{entries}')"));
+    }
+
     @EventListener
     void on(DeadLetterNotice notice) {
       owner.deadLetters.put(notice.message().id(), notice.failure());
@@ -153,6 +163,7 @@ final class Application implements AutoCloseable {
         "spring.jpa.properties.hibernate.connection.provider_disables_autocommit",
         setup.pool == Pool.DELAYED);
     properties.put("test.consumer", consumer);
+    properties.put("test.allows-topic", hasStarter && setup.isPostgres());
     properties.put("spring.kafka.bootstrap-servers", Servers.broker().bootstrapServers());
     properties.put("spring.kafka.consumer.fetch-max-wait", "20ms");
     properties.put("outbox.kafka.topics", "entries");
@@ -165,10 +176,6 @@ final class Application implements AutoCloseable {
     starting = this;
     context = Servers.start(Beans.class, properties);
     context.getBean(Probe.class).jdbc.execute("SELECT 1"); // a lazy proxy reads its defaults once
-    if (hasStarter && setup.isPostgres()) {
-      direct.forEach(
-          shard -> new JdbcTemplate(shard).execute("SELECT outbox_allow_topics('{entries}')"));
-    }
     producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", Servers.broker().bootstrapServers()),
