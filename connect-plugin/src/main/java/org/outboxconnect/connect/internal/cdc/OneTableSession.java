@@ -120,12 +120,14 @@ final class OneTableSession implements SlotSession {
     continuity.apply(notes);
     List<SourceRecord> records = new ArrayList<>(changes.size());
     for (SourceRecord change : changes) {
-      if (isEvent(change)) {
-        Position position = Position.of(change);
-        continuity.observe(position).ifPresent(this::report);
-        if (!position.isCoveredBy(delivered)) {
-          pass(change, records);
-        }
+      Position position = Position.of(change);
+      if (!isEvent(change)) {
+        continuity.recognize(position);
+        continue;
+      }
+      continuity.observe(position).ifPresent(this::report);
+      if (!position.isCoveredBy(delivered)) {
+        pass(change, records);
       }
     }
     WalEnd end = awaited;

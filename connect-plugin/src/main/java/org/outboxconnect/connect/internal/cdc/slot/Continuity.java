@@ -71,11 +71,20 @@ public final class Continuity {
     return offset.isFromDebezium() || offset.isMessage() ? Position.NONE : offset;
   }
 
+  /**
+   * Takes the position of any change. A full installation can have left the offset, which then
+   * names a transaction of its heartbeat table.
+   */
+  public void recognize(Position change) {
+    if (state == State.AWAITING_TRANSACTION && change.sharesTransactionWith(lastEvent)) {
+      state = State.DECIDED;
+    }
+  }
+
   /** Takes the position of the stream's next event, and returns the gap that it reveals. */
   public Optional<PossibleGap> observe(Position event) {
-    if (state == State.AWAITING_TRANSACTION && event.sharesTransactionWith(lastEvent)) {
-      state = State.DECIDED;
-    } else if (state == State.AWAITING_TRANSACTION && event.commitLsn() <= lastEvent.commitLsn()) {
+    recognize(event);
+    if (state == State.AWAITING_TRANSACTION && event.commitLsn() <= lastEvent.commitLsn()) {
       return Optional.empty();
     }
     Optional<PossibleGap> found = decide(event.commitMicros());

@@ -77,6 +77,15 @@ class ContinuityTest {
   }
 
   @Test
+  void should_find_no_gap_if_the_delivered_transaction_has_no_event() {
+    Continuity continuity = startingAt(DELIVERED, 700);
+
+    continuity.recognize(DELIVERED);
+
+    assertThat(continuity.observe(change(8, 80, 800))).isEmpty();
+  }
+
+  @Test
   void should_find_no_gap_at_the_first_start() {
     assertThat(startingAt(Position.NONE, 600).decide(80)).isEmpty();
   }
