@@ -105,6 +105,20 @@ class OneTableTest {
   }
 
   @Test
+  void should_tell_one_small_unconfirmed_event_from_a_server_without_any_write() {
+    Consumer<Look> silent = each -> each.decode().reply();
+    look.connector = ours(null, null);
+    pollHealthy();
+    assertThat(run(Duration.ofMinutes(10), silent)).isEmpty();
+
+    pollHealthy();
+    look.write(300).inserted++;
+
+    assertThat(run(Duration.ofMinutes(2), silent)).isEmpty();
+    assertThat(run(Duration.ofMinutes(2), silent)).contains(Condition.COMMIT_BLOCKED);
+  }
+
+  @Test
   void should_find_a_slot_with_another_name_only_through_its_connector() {
     publications = List.of("events");
     assertThat(pollHealthy()).containsExactly(Condition.STATUS_UNKNOWN);

@@ -101,7 +101,10 @@ final class TrackedValues {
     pid.see(slot.use().pid(), now);
     reply.see(slot.sender().value().map(WalSender::replyTime).orElse(null), now);
     ahead.see(committed != null && position != null && position.compareTo(committed) > 0, now);
-    outstanding.see(behind != null && behind > ServerHistory.RESIDUE_BYTES ? position : null, now);
+    // OneTableOutboxSource confirms the very end of the WAL. It also writes nothing, so on a quiet
+    // server, one waiting event would never exceed the residue.
+    long residue = connector != null && connector.startsAtSlot() ? 0 : ServerHistory.RESIDUE_BYTES;
+    outstanding.see(behind != null && behind > residue ? position : null, now);
     unused.see(connector != null && connector.isSaidToRun() && !slot.use().active(), now);
     Long catalogXmin = Objects.requireNonNullElse(slot.holds().catalogXmin(), 0L);
     unsynced.see(sample.copyOn(slot).isSuspect() ? catalogXmin : null, now);

@@ -250,7 +250,6 @@ final class StallRules {
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()
         || !now.isDecoded()
-        || !now.isBehind(ServerHistory.RESIDUE_BYTES)
         || !now.isUnconfirmed()
         || !(now.waitsFor(now.limits().confirmFlat())
             || now.hasHeartbeats()
