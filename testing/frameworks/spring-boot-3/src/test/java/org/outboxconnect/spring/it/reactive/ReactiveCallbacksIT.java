@@ -14,6 +14,7 @@ import org.outboxconnect.spring.it.Servers;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
@@ -35,6 +36,12 @@ class ReactiveCallbacksIT {
     @TransactionalEventListener
     Mono<Void> on(OrderPlaced event) {
       return database.sql("SELECT 1").then().then(publish(outbox, "listener"));
+    }
+
+    /** Its event must not be stored separately, because the commit can still fail. */
+    @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
+    Mono<Void> before(OrderPlaced event) {
+      return publish(outbox, "beforeCommit").onErrorComplete();
     }
   }
 
