@@ -151,6 +151,9 @@ public final class InstallCommand extends Subcommand {
   private ExitCode installOneTable(Context context, RelaySetup relay) throws Exception {
     Plan plan = new Plan(context);
     OneTableTarget chosen = OneTableTarget.choose(context, options);
+    if (chosen.state() != OneTableTarget.State.PUBLISHED) {
+      ServerCheck.requireCompleteSlots(context.database());
+    }
     checkServer(context, chosen.target(), relay);
     OneTableSetup setup = new OneTableSetup(plan, chosen);
     setup.plan(grantees.writing(), printSql);

@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -18,7 +17,6 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
@@ -91,13 +89,7 @@ final class OneTableReturn {
     if (!context.hasConnect()) {
       throw CommandException.usage("--to-one-table changes the connector", "add --connect");
     }
-    ServerVersion version = ServerRisks.versionOf(database);
-    if (version.canSkipRows()) {
-      throw CommandException.refused(
-          "A slot of PostgreSQL %s can skip rows, which the one-table setup would lose"
-              .formatted(version),
-          version.remedy());
-    }
+    ServerCheck.requireCompleteSlots(database);
     Registry.requireConverted(database);
     Outbox outbox = outbox();
     Connector connector = connector(outbox);

@@ -1,10 +1,12 @@
 package org.outboxconnect.operations.internal.install;
 
 import java.sql.SQLException;
+import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.render.Platform;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.ServerRisks;
 
 /**
  * Stops {@code outboxctl install} with an error if the server does not meet the requirements, or if
@@ -74,6 +76,17 @@ public final class ServerCheck {
               .formatted(missing),
           "The server has too few free replication slots",
           "raise max_replication_slots and restart it");
+    }
+  }
+
+  /** Refuses a minor version on which the one-table setup can lose events. */
+  static void requireCompleteSlots(PostgresDatabase database) throws SQLException {
+    ServerVersion version = ServerRisks.versionOf(database);
+    if (version.canSkipRows()) {
+      throw CommandException.refused(
+          "A slot of PostgreSQL %s can skip rows, which the one-table setup would lose"
+              .formatted(version),
+          version.remedy());
     }
   }
 

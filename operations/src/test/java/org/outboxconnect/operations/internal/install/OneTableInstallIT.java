@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.RequiredTool;
 
 @Tag("extended")
 class OneTableInstallIT {
@@ -118,6 +121,22 @@ class OneTableInstallIT {
     assertThat(
             shop.texts("SELECT has_table_privilege('%s', 'outbox', 'SELECT')".formatted(service)))
         .containsExactly("t");
+  }
+
+  @Test
+  @RequiredTool("postgres-17.4")
+  void should_refuse_a_minor_version_that_can_skip_rows() throws Exception {
+    try (WorkFolder folder = WorkFolder.create();
+        PostgresServer old = PostgresServer.builder().installed("17.4").start(folder)) {
+      String url =
+          "postgres://%s:%s@%s:%d/postgres"
+              .formatted(old.user(), old.password(), old.host(), old.port());
+
+      Ctl.Result result =
+          Ctl.PLAIN.run("install", "--one-table", "--yes", "--url", url, "--writer", old.user());
+
+      assertThat(result.exits(1).text()).contains("17.4 can skip rows").doesNotContain("Plan");
+    }
   }
 
   private void assertRefuses(Ctl ctl, String reason, String... options) throws SQLException {

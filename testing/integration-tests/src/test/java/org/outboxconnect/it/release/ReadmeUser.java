@@ -40,7 +40,7 @@ final class ReadmeUser extends PageReader {
 
   void installsAndPostsTheConnector() throws IOException {
     terminal.run(confirmed(next("outboxctl install").replaceFirst("(?s)\\\\\n *--connect.*", "")));
-    terminal.run(marked("post"));
+    terminal.run(marked("post").replace("|\n", "| sed s,%s,%s, |\n".formatted(SECRETS, secrets)));
     rest.awaitRunning("outbox");
   }
 
