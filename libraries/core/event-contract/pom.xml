@@ -27,6 +27,11 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test-support</artifactId>
       <scope>test</scope>

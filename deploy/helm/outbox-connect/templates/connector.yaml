@@ -13,7 +13,7 @@
 {{- $config = required "The chart's files/ holds symbolic links that were not followed. [Hint: use the chart of a release, or check out with core.symlinks=true]" $config }}
 {{- if $own.preset }}
 {{- range $key, $value := get (.Files.Get "files/variants.json" | fromJson) (printf "outbox-cdc-%s.json" $own.preset) }}
-{{- if or $cdc (not (hasPrefix "transforms." $key)) }}
+{{- if or $cdc (not (regexMatch "^(transforms|topic\\.creation\\.heartbeat)\\." $key)) }}
 {{- $_ := set $config $key $value }}
 {{- end }}
 {{- end }}

@@ -12,6 +12,7 @@ import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.storage.Converter;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.worker.TopicCreator;
 import org.outboxconnect.connect.internal.delivery.worker.WriterTrace;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
@@ -38,7 +39,8 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, this method also does the following:
+   * Converts a key or a value, and lets a relay's task create the topic if it is missing. For a
+   * value, this method also does the following:
    *
    * <ul>
    *   <li>If an internal header marks the value as a binary payload or a tombstone, it decodes the
@@ -52,6 +54,7 @@ public final class OutboxConverter implements Converter, Versioned {
   @Override
   public byte @Nullable [] fromConnectData(
       String topic, Headers headers, @Nullable Schema schema, @Nullable Object value) {
+    TopicCreator.create(topic);
     if (isKey) {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }

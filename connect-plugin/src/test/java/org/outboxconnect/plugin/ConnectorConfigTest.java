@@ -57,6 +57,7 @@ class ConnectorConfigTest {
     base.remove("value.converter");
     base.put("transforms.guard.on.violation", "fail");
     base.remove("producer.override.interceptor.classes");
+    base.replaceAll((key, value) -> key.endsWith(".replication.factor") ? "3" : value);
 
     assertThat(ShippedFiles.connectorConfig("outbox-one-table-debezium.json"))
         .containsAllEntriesOf(base);

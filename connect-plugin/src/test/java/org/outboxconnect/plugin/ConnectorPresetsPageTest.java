@@ -58,7 +58,7 @@ class ConnectorPresetsPageTest {
       `outbox-polling.json` uses [`PollingOutboxSource`](PollingOutboxSource.md). These keys have the same
       value and reason as in `outbox-cdc.json`: %s.
 
-      `outbox-polling-no-overrides.json` is the same without the `producer.override` keys.
+      `outbox-polling-no-overrides.json` is the same without the `producer.override` keys, and asks for three replicas, two of them in sync.
 
       %s\
       """;

@@ -48,14 +48,16 @@ class ConnectorVariantTest {
   }
 
   @Test
-  void should_remove_every_producer_override_from_the_polling_preset() throws IOException {
-    Map<String, String> removals = new LinkedHashMap<>();
+  void should_make_the_polling_preset_without_producer_overrides() throws IOException {
+    Map<String, String> changes = new LinkedHashMap<>();
     ShippedFiles.connectorConfig("outbox-polling.json").keySet().stream()
         .filter(key -> key.startsWith("producer.override."))
-        .forEach(key -> removals.put(key, null));
+        .forEach(key -> changes.put(key, null));
+    changes.put("topic.creation.default.replication.factor", "3");
+    changes.put("topic.creation.default.min.insync.replicas", "2");
 
     assertGenerated(
-        new ConnectorVariant("outbox-polling-no-overrides.json", removals),
+        new ConnectorVariant("outbox-polling-no-overrides.json", changes),
         ShippedFiles.path("connector-configs/outbox-polling.json"));
   }
 

@@ -39,11 +39,13 @@ cdc:
   transforms.outbox.table.field.event.key: The column that becomes the record key.
   transforms.outbox.route.by.field: The column that selects the topic.
   transforms.outbox.route.topic.replacement: One topic per aggregate type. This is not a config provider reference; those contain a colon.
-  topic.creation.default.replication.factor: Uses the broker's default, which is often one replica. Set it to 3 if you have three brokers or more, as `outboxctl install` does.
+  topic.creation.default.replication.factor: With `-1`, the connector [chooses the replicas](../guides/connectors.md#topics). It needs `OutboxInterceptor` for that, so `no-overrides` asks for three. **Lower that on a smaller cluster.**
+  topic.creation.default.min.insync.replicas: Kafka acknowledges an event only when two brokers have it. With `OutboxInterceptor`, the connector sets this itself. Remove it if you lower the replication factor.
   topic.creation.default.partitions: Choose this before the first event. Adding partitions later moves keys to other partitions, which breaks their order.
   topic.creation.groups: Gives the heartbeat topic its own settings.
   topic.creation.heartbeat.include: Matches the heartbeat topic for any `topic.prefix`.
   topic.creation.heartbeat.replication.factor: Set it to the same value as the default group's.
+  topic.creation.heartbeat.min.insync.replicas: A group does not inherit this from the default group.
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
 one-table:
@@ -81,6 +83,10 @@ one-table-debezium:
     fails the task). If you must enable it, `table.json.payload.empty.array.behavior=optional_string` and
     `table.json.payload.null.behavior=optional_bytes` keep empty arrays and nulls.
   transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
+  topic.creation.default.replication.factor: This class cannot choose the replicas, and the brokers' default is often one. **[Lower it](../guides/debezium-connector.md#topics) on a smaller cluster.**
+  topic.creation.default.min.insync.replicas: Kafka acknowledges an event only when two brokers have it. Remove it if you lower the replication factor.
+  topic.creation.heartbeat.replication.factor: Set it to the same value as the default group's.
+  topic.creation.heartbeat.min.insync.replicas: A group does not inherit this from the default group.
 
 polling:
   name: Differs from the name of the CDC connector, so that both can exist in one Connect cluster.

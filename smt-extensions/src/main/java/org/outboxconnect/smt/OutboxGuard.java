@@ -191,6 +191,14 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
    */
   @Override
   public @Nullable R apply(R record) {
+    R result = guarded(record);
+    if (result instanceof SourceRecord onward) {
+      GuardHost.current().onward().accept(onward);
+    }
+    return result;
+  }
+
+  private @Nullable R guarded(R record) {
     boolean isValidated = parks && GuardHost.current().validates();
     if (parks && !isValidated && isFromPostgresConnector(record)) {
       throw new DataException(

@@ -31,7 +31,9 @@ final class WorkerRules {
           "the worker rejects a connector that requires exactly-once",
           "set it to preparing on all workers, then to enabled");
     }
+    // With OutboxInterceptor, the task creates its topics itself.
     if (setup.has("topic.creation.default.partitions")
+        && !setup.model.hasOutboxInterceptor()
         && setup.ofWorker("topic.creation.enable").equalsIgnoreCase("false")) {
       setup.warn(
           "topic-creation-off",

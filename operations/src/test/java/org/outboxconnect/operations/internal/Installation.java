@@ -229,6 +229,7 @@ public final class Installation implements AfterEachCallback {
   private ConnectorFile connector(Path preset) {
     ConnectorFile file =
         ConnectorFile.read(preset)
+            .onOneBroker()
             .secretsFolder(connect().secretsFolder())
             .named(name)
             .with("database.hostname", postgres().host())

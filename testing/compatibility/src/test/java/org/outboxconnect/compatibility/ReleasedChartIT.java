@@ -88,6 +88,10 @@ class ReleasedChartIT {
     Release release = Release.LATEST;
     release.assumeBuilt();
     Map<String, String> released = new HashMap<>(render(release.path(CHART), values).settings());
+    if (values.containsValue("no-overrides")) {
+      // That preset asks for three replicas since 0.10.0.
+      released.keySet().removeIf(key -> key.endsWith(".replication.factor"));
+    }
 
     assertThat(render(Current.path(CHART), values).settings()).containsAllEntriesOf(released);
   }

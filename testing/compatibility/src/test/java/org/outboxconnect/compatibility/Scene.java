@@ -124,6 +124,7 @@ final class Scene {
 
   private ConnectorFile connector(String preset) {
     return ConnectorFile.read(file("connector-configs/" + preset))
+        .onOneBroker()
         .with("database.hostname", server.host())
         .with("database.port", String.valueOf(server.port()))
         .with("database.dbname", DATABASE)

@@ -66,7 +66,7 @@ final class Worker {
 
   /** Reads a connector file, for any of the workers. */
   static ConnectorFile read(Path file) {
-    return ConnectorFile.read(file).secretsFolder(SECRETS);
+    return ConnectorFile.read(file).onOneBroker().secretsFolder(SECRETS);
   }
 
   static void clearAll(Path logs) {

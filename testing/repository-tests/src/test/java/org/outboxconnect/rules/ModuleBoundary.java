@@ -63,7 +63,13 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "com.sun.net.httpserver..",
               JACKSON,
               "org.junit.jupiter.api.."),
-          of("libraries/core/event-contract", CONTRACT),
+          // Kafka is provided, and only for the rule by which topics are created.
+          of(
+              "libraries/core/event-contract",
+              CONTRACT,
+              "org.apache.kafka.clients.admin",
+              "org.apache.kafka.common",
+              "org.apache.kafka.common.errors"),
           of(
               "libraries/core/event-records",
               RECORDS,

@@ -27,6 +27,7 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.WorkerSetup;
 import org.outboxconnect.connect.internal.delivery.restart.RestartChannel;
+import org.outboxconnect.connect.internal.delivery.worker.TopicCreator;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Reports;
@@ -100,7 +101,8 @@ public final class CdcTask extends SourceTask {
         new GuardHost(
             connector.parks(),
             config.isOneTable() ? row -> {} : new QuarantinedEvents(config)::keep,
-            new Remedies(connector).afterViolation()));
+            new Remedies(connector).afterViolation(),
+            TopicCreator::createPredicted));
     created.connect();
   }
 

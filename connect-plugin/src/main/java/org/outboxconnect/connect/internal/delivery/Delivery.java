@@ -134,7 +134,7 @@ public final class Delivery {
    * with {@code on.violation=park}, the result is always true, whichever SMTs the connector has.
    * Such a task does not tolerate a wrong prediction: it fails if an SMT chooses another topic.
    */
-  private boolean knowsTopics() {
+  boolean knowsTopics() {
     return source.resends()
         ? connector.transforms().isEmpty()
         : connector.parks() || connector.hasOnlyKnownSmts();

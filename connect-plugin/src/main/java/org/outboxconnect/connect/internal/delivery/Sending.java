@@ -19,6 +19,7 @@ import org.outboxconnect.connect.internal.delivery.trial.ProbedEvents;
 import org.outboxconnect.connect.internal.delivery.worker.Batch;
 import org.outboxconnect.connect.internal.delivery.worker.ConnectWorker;
 import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.TopicCreator;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -152,6 +153,10 @@ final class Sending implements Batch.Follower {
   public void recordBegins(SourceRecord record) {
     input.remember(record);
     worker.recordBegins();
+    // The polling relay has validated the event by now. Under CDC, that is up to OutboxGuard.
+    if (source.resends()) {
+      TopicCreator.createPredicted(record);
+    }
   }
 
   @Override

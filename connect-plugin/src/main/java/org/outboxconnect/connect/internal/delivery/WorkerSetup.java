@@ -11,6 +11,7 @@ import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
 import org.outboxconnect.connect.internal.delivery.trial.ChainCopies;
 import org.outboxconnect.connect.internal.delivery.worker.ConnectWorker;
 import org.outboxconnect.connect.internal.delivery.worker.ProducerLink;
+import org.outboxconnect.connect.internal.delivery.worker.TopicCreator;
 import org.outboxconnect.connect.internal.delivery.worker.WorkerAccess;
 import org.outboxconnect.connect.internal.delivery.worker.WriterTrace;
 import org.outboxconnect.contract.internal.Daemons;
@@ -62,7 +63,10 @@ public final class WorkerSetup {
                 threads));
     if (link == null) {
       ExistingTopics.setForThread(null);
+      TopicCreator.stop();
     } else {
+      boolean needsPrediction = !connector.hasOutboxConverter() && delivery.knowsTopics();
+      TopicCreator.start(link, task.settings, needsPrediction ? inspector::topic : null);
       boolean predicts = !connector.onViolation().equals("fail");
       ExistingTopics.setForThread(predicts ? delivery.topics().orElseThrow() : link.topics());
     }
@@ -101,6 +105,7 @@ public final class WorkerSetup {
       watchers.shutdownNow();
       probes.shutdownNow();
       ExistingTopics.setForThread(null);
+      TopicCreator.stop();
       WriterTrace.stop();
     }
   }

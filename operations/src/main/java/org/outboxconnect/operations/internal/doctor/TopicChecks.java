@@ -19,11 +19,11 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.kafka.Replicas;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.Outbox;
-import org.outboxconnect.relay.internal.kafka.Replicas;
 import org.outboxconnect.smt.OutboxGuard;
 
 /** Checks the settings of the event topics, and compares them with those of the relays. */
@@ -301,7 +301,7 @@ final class TopicChecks {
           "Its replication factor is %d, although the cluster can hold %d replicas"
               .formatted(replicas, minimumReplicas),
           "The loss of a broker can lose events, or stop their delivery",
-          "give it %1$d replicas with kafka-reassign-partitions.sh. For later topics, set each topic.creation.*.replication.factor of the connector to %1$d"
+          "give it %1$d replicas with kafka-reassign-partitions.sh. For later topics, check that no topic.creation.*.replication.factor of the connector is lower, and set it to %1$d if the connector has no OutboxInterceptor"
               .formatted(minimumReplicas));
     }
     return hasTooFew;
@@ -309,7 +309,11 @@ final class TopicChecks {
 
   private void checkAvailability(Topic topic) {
     boolean hasTooFew = checkReplicas(topic.description());
-    if (report.isProduction && !hasTooFew) {
+    boolean acceptsOneCopy =
+        topic.number(Replicas.MIN_IN_SYNC) < Replicas.ENOUGH_IN_SYNC
+            && topic.description().partitions().stream()
+                .allMatch(partition -> partition.replicas().size() >= Replicas.ENOUGH);
+    if (acceptsOneCopy || (report.isProduction && !hasTooFew)) {
       ProductionChecks.replicas(
               topic.description().partitions(),
               topic.number("min.insync.replicas"),

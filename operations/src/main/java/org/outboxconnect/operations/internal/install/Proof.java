@@ -20,6 +20,7 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.header.Header;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.kafka.Replicas;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -32,7 +33,6 @@ import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
-import org.outboxconnect.relay.internal.kafka.Replicas;
 
 /**
  * Plans the last step of {@code outboxctl install}, which verifies that the relay works. The step
@@ -251,8 +251,7 @@ final class Proof {
     }
     Admin admin = context.kafka().admin();
     if (!admin.listTopics().names().get().contains(topic)) {
-      NewTopic wanted = new NewTopic(topic, Optional.of(1), Optional.empty());
-      admin.createTopics(List.of(Replicas.applyTo(admin, wanted))).all().get();
+      Replicas.create(admin, new NewTopic(topic, Optional.of(1), Optional.empty()));
     }
     return true;
   }

@@ -55,6 +55,11 @@ public final class ExplicitTopicsOption {
       append(config, "topic.creation.groups", "explicit");
       config.put("topic.creation.explicit.include", String.join(",", topics.regexes()));
       config.putIfAbsent("topic.creation.explicit.partitions", "-1");
+      // A group does not inherit this setting.
+      String inSync = config.get("topic.creation.default.min.insync.replicas");
+      if (inSync != null) {
+        config.putIfAbsent("topic.creation.explicit.min.insync.replicas", inSync);
+      }
     }
   }
 

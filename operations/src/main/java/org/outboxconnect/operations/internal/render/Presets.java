@@ -52,10 +52,12 @@ public final class Presets {
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
     if (relay == Relay.POLLING) {
-      // Remove the settings of the SMT OutboxGuard, which the polling connector does not have. Such
+      // Remove the settings of OutboxGuard and of heartbeats, which polling does not have. Such
       // settings come from the variant no-overrides, which is written for CDC but can also be
       // applied to polling.
-      config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
+      config
+          .keySet()
+          .removeIf(key -> key.matches("(transforms\\.guard|topic\\.creation\\.heartbeat)\\..*"));
     }
     return config;
   }

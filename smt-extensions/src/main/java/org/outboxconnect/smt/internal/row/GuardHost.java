@@ -1,6 +1,7 @@
 package org.outboxconnect.smt.internal.row;
 
 import java.util.function.Consumer;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,14 +18,18 @@ import org.jspecify.annotations.Nullable;
  *     completely into a record of the quarantine topic.
  * @param remedy the advice that the guard adds to its error message when an invalid event makes the
  *     task fail. It tells the operator how to make the connector continue past that event.
+ * @param onward a callback that receives each record which the guard passes on, including those for
+ *     the quarantine topic. The task can then create the record's topic.
  */
-public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String remedy) {
+public record GuardHost(
+    boolean validates, Consumer<CapturedRow> keeper, String remedy, Consumer<SourceRecord> onward) {
 
   private static final GuardHost NONE =
       new GuardHost(
           false,
           row -> {},
-          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost");
+          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost",
+          record -> {});
   private static final ThreadLocal<@Nullable GuardHost> CURRENT = new ThreadLocal<>();
 
   /**

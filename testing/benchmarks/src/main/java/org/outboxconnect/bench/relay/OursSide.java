@@ -85,7 +85,9 @@ public final class OursSide extends PackagedSide implements SlotSide {
 
   @Override
   public ConnectorFile connector() throws Exception {
-    return change.apply(ConnectorFile.read(connectorFile)).with("database.dbname", database());
+    return change
+        .apply(ConnectorFile.read(connectorFile).onOneBroker())
+        .with("database.dbname", database());
   }
 
   @Override

@@ -40,6 +40,19 @@ public final class ConnectorFile {
     }
   }
 
+  /** Returns a copy for a single broker, in which no topic asks for three replicas. */
+  public ConnectorFile onOneBroker() {
+    ConnectorFile lowered = this;
+    for (String key : keys()) {
+      if (key.endsWith(".replication.factor") && "3".equals(value(key))) {
+        lowered = lowered.with(key, "1");
+      } else if (key.endsWith(".min.insync.replicas")) {
+        lowered = lowered.without(key);
+      }
+    }
+    return lowered;
+  }
+
   /**
    * Reads the text of a file.
    *

@@ -366,6 +366,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   public ConnectorFile packagedConnector(String file) {
     ConnectorFile packaged =
         ConnectorFile.read(root().resolve("connector-configs").resolve(file))
+            .onOneBroker()
             .secretsFolder(stack().secretsFolder());
     return isDirect && file.startsWith("outbox-cdc") ? packaged.with("reader", "direct") : packaged;
   }

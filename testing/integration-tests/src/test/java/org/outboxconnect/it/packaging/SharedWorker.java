@@ -92,7 +92,7 @@ final class SharedWorker implements AutoCloseable {
 
   /** A connector file from the unpacked archive. */
   ConnectorFile preset(String file) {
-    return ConnectorFile.read(installed.resolve("connector-configs/" + file));
+    return ConnectorFile.read(installed.resolve("connector-configs/" + file)).onOneBroker();
   }
 
   ConnectorFile withLiteralLogin(

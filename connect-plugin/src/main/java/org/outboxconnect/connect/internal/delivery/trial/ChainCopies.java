@@ -182,7 +182,7 @@ public final class ChainCopies implements ChainProbe {
    *     {@code HANGS} if the attempt does not finish in time
    */
   private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
-    GuardHost.setForThread(new GuardHost(true, row -> {}, ""));
+    GuardHost.setForThread(new GuardHost(true, row -> {}, "", passed -> {}));
     try {
       copy.configure();
       soFar.accept(HANGS);

@@ -4,6 +4,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.kafka.Replicas;
 
 /**
  * Tracks whether an embedded relay can reach Kafka, and which cluster it reaches. To find out, this
@@ -50,7 +51,7 @@ final class Cluster implements AutoCloseable {
    */
   void connect() throws ExecutionException, InterruptedException {
     try {
-      id = TopicAdmin.await(admin.cluster());
+      id = Replicas.await(admin.cluster());
       answered();
     } catch (ExecutionException | KafkaException e) {
       replaceAdmin();

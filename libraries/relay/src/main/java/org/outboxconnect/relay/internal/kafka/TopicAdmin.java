@@ -2,6 +2,8 @@ package org.outboxconnect.relay.internal.kafka;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
+import static org.outboxconnect.contract.internal.kafka.Replicas.TIMEOUT_MILLIS;
+import static org.outboxconnect.contract.internal.kafka.Replicas.await;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -10,9 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
@@ -24,9 +24,9 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.kafka.Replicas;
 import org.outboxconnect.records.internal.guard.ExistingTopics;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.slf4j.Logger;
@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAdmin.class);
-  static final int TIMEOUT_MILLIS = 10_000;
   private static final long LIST_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Map<String, Object> settings;
@@ -196,7 +195,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
    * instead of simply trying to create it. The producer may have permission to write to the topic
    * but not to create it. Kafka would then deny the attempt, even if the topic exists.
    */
-  void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
+  public void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
       describe(topic.name(), false);
     } catch (ExecutionException e) {
@@ -218,29 +217,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   private void create(NewTopic topic) throws ExecutionException, InterruptedException {
-    try {
-      NewTopic replicated = Replicas.applyTo(admin(), topic);
-      await(
-          admin()
-              .createTopics(Set.of(replicated), new CreateTopicsOptions().timeoutMs(TIMEOUT_MILLIS))
-              .all());
+    if (Replicas.create(admin(), topic)) {
       LOG.info("Created topic [{}]", topic.name());
-    } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof TopicExistsException)) {
-        throw e;
-      }
-    }
-  }
-
-  /**
-   * Waits for the result of a call, with a timeout. The admin client has a timeout of its own, but
-   * cannot enforce it if its background thread has died.
-   */
-  static <T> T await(KafkaFuture<T> call) throws ExecutionException, InterruptedException {
-    try {
-      return call.get(2L * TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      throw new ExecutionException(e);
     }
   }
 

@@ -13,7 +13,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicExistsException;
-import org.outboxconnect.relay.internal.kafka.Replicas;
+import org.outboxconnect.contract.internal.kafka.Replicas;
 
 /** Creates missing dead-letter topics. */
 final class DeadLetterTopics {
