@@ -233,7 +233,7 @@ import socket
 print(*[s.getsockname()[1] for s in [socket.create_server(("127.0.0.1", 0)) for _ in range(6)]])')
 jq -n --arg name "$DATABASE" --arg writer "$WRITER" --argjson port "$pg_port" '{
   image: {repository: "outbox-connect-tools"}, database: {host: "127.0.0.1", port: $port, name: $name},
-  install: {secret: "admin", writers: [$writer]}, cleanup: {secret: "cleanup"},
+  outbox: {schema: "public"}, install: {secret: "admin", writers: [$writer]}, cleanup: {secret: "cleanup"},
   monitor: {secret: "monitor", config: {thresholds: {"horizon-warning": 60000000}}}}' >"$work/values.json"
 jq -n --arg schema "$SCHEMA" '{outbox: {relay: "polling", schema: $schema},
   connector: {preset: "no-overrides", topicPattern: "billing.${aggregate_type}", tasksMax: 2}}' >"$work/polling.json"
@@ -420,7 +420,7 @@ done < <(cluster '.managed.roles[] | "\(.passwordSecret.name) \(.name)"')
 quietly sql 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots'
 quietly as_postgres pg_basebackup -d "postgres://admin:admin@127.0.0.1:$pg_port/postgres" -D standby -RNC -S standby -c fast
 quietly as_postgres pg_ctl -D standby -l standby.log start -o "-h 127.0.0.1 -p $standby_port -k '' -c fsync=off"
-deployed orders --set 'database.name=shop,install.writers={orders},cleanup.secret=db-cleanup,monitor.secret=db-monitor'
+deployed orders --set 'outbox.schema=,database.name=shop,install.writers={orders},cleanup.secret=db-cleanup,monitor.secret=db-monitor'
 while read -r role groups; do
   equal "memberships of $role that the operator would revoke" '' \
     "$(sql "SELECT roleid::regrole FROM pg_auth_members WHERE member = '$role'::regrole AND roleid <> ALL ('{$groups}'::regrole[])")"
@@ -436,7 +436,7 @@ is_synchronized() {
   pg_port=$standby_port sql 'SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary' | grep -x orders
 }
 await is_synchronized
-quietly sql "SET ROLE orders; SELECT outbox_write('order', 'before-promotion', 'OrderPlaced', '{}')" shop
+quietly sql "SET ROLE orders; SELECT outbox_connect.outbox_write('order', 'before-promotion', 'OrderPlaced', '{}')" shop
 quietly as_postgres pg_ctl -D data stop
 quietly as_postgres pg_ctl -D standby promote
 equal 'events in the slot after a promotion' 1 "$(pg_port=$standby_port sql "SELECT count(*)

@@ -31,8 +31,9 @@ database:
 outbox:
   # cdc or polling. To change it, follow docs/operations/switching-relays.md first.
   relay: cdc
-  # The schema of the outbox functions, unquoted.
-  schema: public
+  # The schema of the outbox functions, unquoted. Default: that of the existing installation, and outbox_connect for a
+  # new one. Set it if the database has several installations, and before you add a second one.
+  schema: ""
   # The table with its schema, as SQL writes it. Default: table outbox in outbox.schema.
   table: ""
   # CDC only. Default for both: the release name, with _ for -. For an existing outbox, give its present names.
@@ -77,6 +78,7 @@ connector:
   # The role logs in without a password, and the three values above are not used.
   passwordless: false
   # low-latency, high-throughput, exactly-once, direct or no-overrides. Polling has only no-overrides.
+  # That preset asks for three replicas; for a smaller cluster, see docs/guides/connectors.md#topics.
   preset: ""
   # The topic names. Default: ${aggregate_type}.events.
   topicPattern: ""

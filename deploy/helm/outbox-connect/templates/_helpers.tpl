@@ -32,10 +32,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "outbox.table" -}}
 {{- $schema := .Values.outbox.schema -}}
-{{- if not (regexMatch "^[a-z_][a-z0-9_]*$" $schema) -}}
+{{- if and $schema (not (regexMatch "^[a-z_][a-z0-9_]*$" $schema)) -}}
 {{- $schema = printf "\"%s\"" (replace "\"" "\"\"" $schema) -}}
 {{- end -}}
-{{- .Values.outbox.table | default (printf "%s.outbox" $schema) -}}
+{{- .Values.outbox.table | default (list $schema "outbox" | compact | join ".") -}}
 {{- end -}}
 
 {{- define "outbox.connectUrl" -}}

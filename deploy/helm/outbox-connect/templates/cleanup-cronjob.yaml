@@ -1,8 +1,10 @@
 {{- if .Values.cleanup.enabled }}
 {{- $command := list "outboxctl" "cleanup" "--yes"
-      (print "--schema=" .Values.outbox.schema)
       (print "--outbox=" (include "outbox.table" .))
       (print "--keep=" .Values.cleanup.keep) }}
+{{- with .Values.outbox.schema }}
+{{- $command = append $command (print "--schema=" .) }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

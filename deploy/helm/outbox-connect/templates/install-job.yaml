@@ -1,9 +1,11 @@
 {{- if .Values.install.enabled }}
 {{- $command := list "outboxctl" "install" "--yes"
       (print "--relay=" .Values.outbox.relay)
-      (print "--schema=" .Values.outbox.schema)
       (print "--outbox=" (include "outbox.table" .))
       (print "--db-user=" (include "outbox.user" .)) }}
+{{- with .Values.outbox.schema }}
+{{- $command = append $command (print "--schema=" .) }}
+{{- end }}
 {{- if eq .Values.outbox.relay "cdc" }}
 {{- $command = concat $command (list (print "--slot=" (include "outbox.slot" .)) (print "--publication=" (include "outbox.publication" .))) }}
 {{- end }}

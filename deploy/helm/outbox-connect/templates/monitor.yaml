@@ -51,7 +51,9 @@ spec:
             - {name: OUTBOXCTL_CONNECT, value: {{ include "outbox.connectUrl" . | quote }}}
             - {name: OUTBOXCTL_CONNECTOR, value: {{ quote $name }}}
             {{- end }}
-            - {name: OUTBOXCTL_SCHEMA, value: {{ include "outbox.literal" .Values.outbox.schema }}}
+            {{- with .Values.outbox.schema }}
+            - {name: OUTBOXCTL_SCHEMA, value: {{ include "outbox.literal" . }}}
+            {{- end }}
           ports:
             - {name: http, containerPort: 9188}
           startupProbe:

@@ -4,8 +4,10 @@
 {{- end }}
 {{- $command := list "outboxctl" "relay" "--listen=0.0.0.0:9189"
       (print "--bootstrap-server=" (required "relay.bootstrapServer is required" .Values.relay.bootstrapServer))
-      (print "--schema=" .Values.outbox.schema)
       (print "--outbox=" (include "outbox.table" .)) }}
+{{- with .Values.outbox.schema }}
+{{- $command = append $command (print "--schema=" .) }}
+{{- end }}
 {{- with .Values.connector.topicPattern }}
 {{- $command = append $command (print "--set=topic.pattern=" .) }}
 {{- end }}

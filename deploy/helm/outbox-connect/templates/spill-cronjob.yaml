@@ -1,8 +1,10 @@
 {{- if and (.Values.spill).enabled (eq .Values.outbox.relay "cdc") }}
 {{- $command := list "outboxctl" "spill" "--yes"
-      (print "--schema=" .Values.outbox.schema)
       (print "--outbox=" (include "outbox.table" .))
       (print "--above=" .Values.spill.above) }}
+{{- with .Values.outbox.schema }}
+{{- $command = append $command (print "--schema=" .) }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

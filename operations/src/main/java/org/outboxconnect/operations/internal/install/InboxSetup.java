@@ -17,6 +17,22 @@ import picocli.CommandLine.Option;
  * on PostgreSQL.
  */
 final class InboxSetup {
+
+  /**
+   * Lists a REVOKE for each routine that the migrations close to PUBLIC, and whose privileges a
+   * restore with {@code --no-acl} has reset.
+   */
+  private static final String REOPENED =
+      """
+      SELECT format('REVOKE ALL ON ROUTINE %%I.%%I(%%s) FROM PUBLIC;', ?::text, proname, oidvectortypes(proargtypes))
+      FROM %s.inbox_installed_objects() JOIN pg_proc ON pg_proc.oid = routine
+      WHERE proacl IS NULL AND pg_has_role(proowner, 'USAGE') AND proname = ANY (
+        '{inbox_prune, inbox_create_partitioned, inbox_create_partitions, inbox_drop_partition, inbox_drop_partitions}')
+      """;
+
+  /** The first version that has the function {@code inbox_installed_objects}. */
+  private static final int INVENTORY_VERSION = 8;
+
   @Option(
       names = "--inbox",
       order = 41,
@@ -77,6 +93,7 @@ final class InboxSetup {
    */
   void plan(Plan plan, Migrations migrations, List<String> housekeepers) throws SQLException {
     migrations.plan(plan);
+    planRevocations(plan, migrations);
     for (String role : consumers) {
       plan.sql(
           "Allow %s to use the inbox".formatted(role),
@@ -94,6 +111,18 @@ final class InboxSetup {
                 "GRANT UPDATE, DELETE ON %s.inbox TO %s;"
                     .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
       }
+    }
+  }
+
+  private static void planRevocations(Plan plan, Migrations migrations) throws SQLException {
+    if (migrations.installed() < INVENTORY_VERSION) {
+      return;
+    }
+    String query = REOPENED.formatted(Sql.identifier(migrations.schema()));
+    List<String> revocations = plan.context().database().texts(query, migrations.schema());
+    if (!revocations.isEmpty()) {
+      plan.sql(
+          "Revoke the privileges on the inbox that a restore has given to PUBLIC", revocations);
     }
   }
 

@@ -20,6 +20,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.CreatedSchema;
+import org.outboxconnect.schema.internal.InheritedPrivileges;
 import org.outboxconnect.schema.internal.NameTakenException;
 import org.outboxconnect.schema.internal.Namesakes;
 import org.outboxconnect.schema.internal.SchemaObject;
@@ -215,7 +216,14 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     if (part == SchemaScripts.OUTBOX && installed < REGISTRY_VERSION) {
       planGaps(plan, followUps);
     }
-    return version -> followUps.getOrDefault(version, "");
+    IntFunction<String> revocation = inheritedPrivileges(database).afterMigration();
+    return version -> followUps.getOrDefault(version, "") + revocation.apply(version);
+  }
+
+  /** Returns what keeps the default privileges of other roles off the objects that are to come. */
+  InheritedPrivileges inheritedPrivileges(PostgresDatabase database) throws SQLException {
+    return InheritedPrivileges.read(
+        database.connection(), SchemaPart.of(part), installed == 0 ? null : schema, List.of());
   }
 
   /**

@@ -89,16 +89,35 @@ final class OutboxSetup {
           "Register the outbox %s%s"
               .formatted(
                   names.table(), target.relay() == Relay.CDC ? " with slot " + names.slot() : ""),
-          List.of(registered.registration()));
+          List.of(
+              isNew
+                  ? withoutInheritedPrivileges(registered.registration())
+                  : registered.registration()));
     }
     if (target.relay() == Relay.POLLING && !target.current().relay().equals("polling")) {
+      String declaration =
+          "SELECT outbox_create_polling(%1$s::regclass), outbox_set_relay('polling'::text, outbox => %1$s::regclass);"
+              .formatted(Sql.literal(names.table()));
       prepare(
           "Declare that %s is polled".formatted(names.table()),
-          List.of(
-              "SELECT outbox_create_polling(%1$s::regclass), outbox_set_relay('polling'::text, outbox => %1$s::regclass);"
-                  .formatted(Sql.literal(names.table()))));
+          List.of(isNew ? withoutInheritedPrivileges(declaration) : declaration));
     }
     return planRoles(tables, sharesRoles);
+  }
+
+  /**
+   * Extends a statement that creates objects of a new outbox, so that other roles lose their
+   * default privileges on them in the same transaction. The statement's own warning about those
+   * privileges is suppressed. admin/1_roles.sql reports the privileges that remain.
+   */
+  private String withoutInheritedPrivileges(String creation) throws SQLException {
+    String table = Sql.literal(target.planned().table());
+    return String.join(
+        "\n",
+        "SET client_min_messages = error;",
+        creation,
+        "RESET client_min_messages;",
+        migrations.inheritedPrivileges(database).afterCreating(table));
   }
 
   private Roles planRoles(Set<String> tables, boolean sharesRoles) throws SQLException {

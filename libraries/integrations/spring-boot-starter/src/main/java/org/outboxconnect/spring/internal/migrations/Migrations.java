@@ -19,6 +19,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.InheritedPrivileges;
 import org.outboxconnect.schema.internal.MigrationRefusal;
 import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.WidePublications;
@@ -440,12 +441,24 @@ public final class Migrations implements InitializingBean {
       return SchemaMigrator.migrate(database, scripts, schema);
     }
     IntFunction<String> revocation =
-        new InheritedPrivileges(new JdbcTemplate(database), logins).revocation(scripts, schema);
+        inheritedPrivileges(database, scripts, schema).afterMigration();
     return SchemaMigrator.migrate(
         database,
         scripts,
         schema,
         version -> followUp.apply(version) + revocation.apply(version),
         LOG::warn);
+  }
+
+  private InheritedPrivileges inheritedPrivileges(
+      DataSource database, SchemaScripts scripts, @Nullable String schema) throws SQLException {
+    Placement placement = Placement.read(new JdbcTemplate(database), scripts);
+    Optional<String> installed =
+        schema == null
+            ? placement.onPath()
+            : Optional.of(schema).filter(placement.homes()::contains);
+    try (Connection connection = database.getConnection()) {
+      return InheritedPrivileges.read(connection, placement.part(), installed.orElse(null), logins);
+    }
   }
 }

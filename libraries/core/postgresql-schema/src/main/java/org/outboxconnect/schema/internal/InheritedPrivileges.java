@@ -1,25 +1,24 @@
-package org.outboxconnect.spring.internal.migrations;
+package org.outboxconnect.schema.internal;
 
-import java.util.ArrayList;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.schema.internal.SchemaPart;
-import org.springframework.jdbc.core.JdbcTemplate;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Revokes what other roles gain on the starter's new objects from {@code ALTER DEFAULT PRIVILEGES}.
- * Those privileges were meant for the application's tables, and would let a reporting role read and
- * write events.
+ * Revokes what other roles gain on our new objects from {@code ALTER DEFAULT PRIVILEGES}. Those
+ * privileges were meant for the application's tables, and would let a reporting role read and write
+ * events.
  *
  * <p>The service's own login roles keep what they inherit. So does every role that already had a
  * privilege on the installation, so an upgrade takes nothing away.
  *
- * @param logins the service's login roles, apart from the one that runs the migrations
+ * @param logins the OIDs of the service's login roles
+ * @param holders the OIDs of the roles that have a privilege on the installation
  */
-record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
+public record InheritedPrivileges(SchemaPart part, List<Long> logins, List<Long> holders) {
 
   private static final String LOGINS =
       "SELECT oid::int8 FROM pg_catalog.pg_roles WHERE rolname = session_user OR rolname = ANY (?::text[])";
@@ -39,11 +38,11 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
       WHERE nspname = ? AND pg_catalog.starts_with(name, ?) AND (is_table OR grantee <> 0)\
       """;
 
-  /** Adds the objects that are generated for the first outbox, which the inventory omits. */
+  /** Adds the objects that are generated for an outbox, which the inventory omits. */
   private static final String GENERATED =
       """
       UNION SELECT CASE kind WHEN 'TABLE' THEN pg_catalog.to_regclass(name) END,
-        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants('outbox')\
+        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants(%s)\
       """;
 
   /** Its arguments are the part's name, further objects, the logins and the holders. */
@@ -64,7 +63,6 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
           SELECT DISTINCT grantee AS oid, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS name
           FROM pg_catalog.pg_default_acl, pg_catalog.aclexplode(defaclacl)
           WHERE pg_catalog.pg_get_userbyid(defaclrole) = current_user AND grantee <> ALL (logins || holders || defaclrole)
-            AND (defaclnamespace = 0 OR defaclnamespace IN (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = current_schema()))
         LOOP
           SELECT array_agg(relation::oid), array_agg(routine::oid) INTO tables, routines
           FROM (SELECT relation, routine FROM %1$s_installed_objects() %2$s) AS ours;
@@ -100,27 +98,47 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
           END IF;
         END LOOP;
       END
-      $block$\
+      $block$;\
       """;
+
+  /**
+   * Finds the roles that keep their privileges. Call it before anything is created.
+   *
+   * @param installed the schema of the existing installation, or null if there is none
+   * @param logins the service's login roles, apart from the one that runs the migrations
+   */
+  public static InheritedPrivileges read(
+      Connection connection, SchemaPart part, @Nullable String installed, List<String> logins)
+      throws SQLException {
+    Object names = logins.toArray(String[]::new);
+    return new InheritedPrivileges(
+        part,
+        Queries.query(connection, LOGINS, row -> row.getLong(1), names),
+        installed == null
+            ? List.of()
+            : Queries.query(
+                connection, HOLDERS, row -> row.getLong(1), installed, part.toString()));
+  }
 
   /**
    * Returns a function that maps a migration's version to the SQL to run in its transaction. Only
    * the last migration gets any, and a first installation commits all of them together.
-   *
-   * @param schema the schema to migrate, or null for the search path
    */
-  IntFunction<String> revocation(SchemaScripts scripts, @Nullable String schema) {
-    Placement placement = Placement.read(jdbc, scripts);
-    SchemaPart part = placement.part();
-    Optional<String> installed =
-        schema == null
-            ? placement.onPath()
-            : Optional.of(schema).filter(placement.homes()::contains);
-    List<Long> holders = new ArrayList<>();
-    installed.ifPresent(
-        home -> holders.addAll(jdbc.queryForList(HOLDERS, Long.class, home, part.toString())));
-    List<Long> own = jdbc.queryForList(LOGINS, Long.class, (Object) logins.toArray(String[]::new));
-    String sql = REVOKE.formatted(part, part == SchemaPart.OUTBOX ? GENERATED : "", own, holders);
+  public IntFunction<String> afterMigration() {
+    String sql = revocation(part == SchemaPart.OUTBOX ? GENERATED.formatted("'outbox'") : "");
     return version -> version == part.latest() ? sql : "";
+  }
+
+  /**
+   * Returns the SQL to run in the transaction that creates a further outbox.
+   *
+   * @param table the outbox's name as an SQL literal
+   */
+  public String afterCreating(String table) {
+    return revocation(GENERATED.formatted(table));
+  }
+
+  private String revocation(String generated) {
+    return REVOKE.formatted(part, generated, logins, holders);
   }
 }
