@@ -42,7 +42,6 @@ final class KeepRunning {
   /** Returns only when the thread is interrupted; the JVM's end cleans up otherwise. */
   static void untilInterrupted(
       EmbeddedStack stack, Shop database, DemoOptions options, PrintStream err) throws IOException {
-    stack.broker().createTopic(OrderConsumer.NAME + ".dead-letters", 1); // for the consumer guide
     String bootstrapServers = stack.broker().bootstrapServers();
     Path arguments = writeArgumentFile(database.url(), bootstrapServers);
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");

@@ -101,7 +101,8 @@ final class StoreUpgrade {
   }
 
   private void consumeWithRelease(Database database) throws Exception {
-    Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
+    Servers.broker()
+        .createTopic(Client.CONSUMER + ".dead-letters", 1, Map.of("retention.ms", "-1"));
     try (AutoCloseable consumer =
         Client.released(release)
             .consume(database.dataSource(), Servers.kafka(), published.topic())) {

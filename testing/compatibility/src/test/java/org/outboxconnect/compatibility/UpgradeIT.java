@@ -114,7 +114,8 @@ abstract class UpgradeIT {
     awaitRows(databases.producerAdmin, "mail_events_parked WHERE state = 'parked'", 1);
     releasedRecords = hasExplicitTopics() ? topics.awaitBytes(writers.produce()) : List.of();
 
-    Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
+    Servers.broker()
+        .createTopic(Client.CONSUMER + ".dead-letters", 1, Map.of("retention.ms", "-1"));
     consume(pipeline.releasedClient, deliveredByRelease);
     if (release == Release.LATEST) {
       output =

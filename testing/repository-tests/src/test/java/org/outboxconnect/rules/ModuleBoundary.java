@@ -202,6 +202,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                       PLUGIN_API.stream(),
                       Stream.of(
                           "org.apache.kafka.clients.producer..",
+                          "org.apache.kafka.clients.admin", // a task creates its topics
                           "org.postgresql..",
                           "io.debezium.config..", // these five only in the fast path, see CodeRules
                           "io.debezium.connector..",

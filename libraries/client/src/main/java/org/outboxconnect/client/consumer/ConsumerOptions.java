@@ -47,6 +47,8 @@ final class ConsumerOptions {
   int attempts = DEFAULT_ATTEMPTS;
   Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
   @Nullable String deadLetterTopic;
+  boolean createsDeadLetterTopic = true;
+  boolean acceptsExpiringDeadLetters;
   KeyPolicy keyPolicy = KeyPolicy.WAIT;
   StoredPayloads payloads = StoredPayloads.NONE;
   InboxListener listener = new InboxListener() {};
@@ -92,6 +94,8 @@ final class ConsumerOptions {
         attempts,
         backoff,
         deadLetterTopic == null ? inbox + ".dead-letters" : deadLetterTopic,
+        createsDeadLetterTopic,
+        acceptsExpiringDeadLetters,
         keyPolicy,
         new SafeListener<>(listener));
   }

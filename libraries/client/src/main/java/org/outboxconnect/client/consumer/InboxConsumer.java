@@ -75,8 +75,9 @@ public final class InboxConsumer implements AutoCloseable {
    * this thread is interrupted. After an interrupt, the thread's interrupt flag stays set. While no
    * broker answers, the consumer logs a warning every 30 seconds.
    *
-   * @throws InboxConsumerException if the dead-letter topic, a table or a privilege is missing, or
-   *     a setting is wrong. The consumer has left the group, and nothing is lost
+   * @throws InboxConsumerException if a table or a privilege is missing, the dead-letter topic
+   *     cannot be created or would delete dead letters, or a setting is wrong. The consumer has
+   *     left the group, and nothing is lost
    * @throws IllegalStateException if this consumer has been run before
    */
   public void run() {
@@ -393,9 +394,28 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Names an existing dead-letter topic. The default is {@code <name>.dead-letters}. */
+    /** Names the dead-letter topic. The default is {@code <name>.dead-letters}. */
     public Builder deadLetterTopic(String topic) {
       options.deadLetterTopic = requireNonNull(topic, "topic");
+      return this;
+    }
+
+    /**
+     * Sets whether the consumer creates a missing dead-letter topic, with one partition and
+     * unlimited retention. This is on by default. If it is off, a missing topic fails the start.
+     */
+    public Builder createDeadLetterTopic(boolean create) {
+      options.createsDeadLetterTopic = create;
+      return this;
+    }
+
+    /**
+     * Sets whether the dead-letter topic may delete records, by their age, by its size or by
+     * compaction. By default, such a topic fails the start, because a deleted dead letter cannot be
+     * redriven. The consumer can check that only if it has DESCRIBE_CONFIGS on the topic.
+     */
+    public Builder acceptExpiringDeadLetters(boolean accept) {
+      options.acceptsExpiringDeadLetters = accept;
       return this;
     }
 

@@ -35,6 +35,7 @@ class AutoCreatingBrokerIT {
       InboxConsumer.Builder builder =
           scene
               .builder()
+              .createDeadLetterTopic(false)
               .kafka(
                   Map.of("bootstrap.servers", broker.bootstrapServers(), "group.id", scene.name()));
       assertThat(RunningConsumer.start(builder.build()).failure())
@@ -42,7 +43,7 @@ class AutoCreatingBrokerIT {
       producer.send(new ProducerRecord<>("control-1", "")).get();
       assertThat(admin.listTopics().names().get()).containsExactly("control-1");
 
-      broker.createTopic(scene.deadLetterTopic(), 1);
+      broker.createTopic(scene.deadLetterTopic(), 1, Map.of("retention.ms", "-1"));
       scene.start(builder);
       Wait.require(
           "the consumer to join its group",

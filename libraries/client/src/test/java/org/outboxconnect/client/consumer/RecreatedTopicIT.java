@@ -140,7 +140,7 @@ class RecreatedTopicIT {
 
   private void recreate(String topic) throws Exception {
     stack.admin().deleteTopics(List.of(topic)).all().get();
-    stack.broker().createTopic(topic, 1);
+    stack.broker().createTopic(topic, 1, Map.of("retention.ms", "-1"));
     if (topic.equals(scene.topic())) {
       Wait.require(
           "the deletion of the offsets", Scene.PATIENCE, () -> scene.committed().isEmpty());

@@ -47,7 +47,7 @@ final class Scene implements AutoCloseable {
   Scene(ConsumerStack stack, int partitions) {
     this.stack = stack;
     stack.broker().createTopic(topic(), partitions);
-    stack.broker().createTopic(deadLetterTopic(), 2);
+    stack.broker().createTopic(deadLetterTopic(), 2, Map.of("retention.ms", "-1"));
     producer = newProducer();
   }
 

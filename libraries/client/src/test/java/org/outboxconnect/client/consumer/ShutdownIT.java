@@ -225,7 +225,8 @@ class ShutdownIT {
   @Test
   void should_say_at_start_that_the_dead_letter_topic_is_missing() {
     RunningConsumer running =
-        RunningConsumer.start(scene.builder().deadLetterTopic("nowhere").build());
+        RunningConsumer.start(
+            scene.builder().deadLetterTopic("nowhere").createDeadLetterTopic(false).build());
 
     assertThat(running.failure())
         .isInstanceOf(InboxConsumerException.class)

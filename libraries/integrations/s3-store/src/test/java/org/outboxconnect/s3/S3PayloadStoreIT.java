@@ -74,7 +74,7 @@ class S3PayloadStoreIT {
     }
     seaweed.createBucket(BUCKET);
     stack.broker().createTopic("order.events", 1);
-    stack.broker().createTopic("s3.dead-letters", 1);
+    stack.broker().createTopic("s3.dead-letters", 1, Map.of("retention.ms", "-1"));
     InboxConsumer.Builder builder =
         InboxConsumer.builder()
             .kafka(Map.of("bootstrap.servers", stack.broker().bootstrapServers(), "group.id", "s3"))

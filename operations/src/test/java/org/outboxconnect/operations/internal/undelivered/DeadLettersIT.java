@@ -61,7 +61,7 @@ class DeadLettersIT {
     db.installSchema();
     db.run("CREATE TABLE effects (position serial, n int)");
     Installation.broker().createTopic(db.topic(), 1);
-    Installation.broker().createTopic(db.name() + ".dead-letters", 1);
+    Installation.broker().createTopic(db.name() + ".dead-letters", 1, Map.of("retention.ms", "-1"));
   }
 
   /** Sends the numbers from 1 with one key, until it is closed. */

@@ -80,7 +80,7 @@ final class InboxServers implements AutoCloseable {
     migrate();
     pool = newPool(2);
     broker.createTopic(TOPIC, PARTITIONS);
-    broker.createTopic(DEAD_LETTERS, 1);
+    broker.createTopic(DEAD_LETTERS, 1, Map.of("retention.ms", "-1"));
     broker.createTopic(MIXED, SIXTH + 1);
     broker.createTopic(HEALTHY, SIXTH + 1);
     broker.createTopic(SHORT, PARTITIONS);

@@ -41,7 +41,9 @@ final class Topics implements AutoCloseable {
   }
 
   void create(String name, int partitions) throws ExecutionException, InterruptedException {
-    admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1))).all().get();
+    NewTopic topic =
+        new NewTopic(name, partitions, (short) 1).configs(Map.of("retention.ms", "-1"));
+    admin.createTopics(List.of(topic)).all().get();
   }
 
   /** Makes the topics of these and writes all their records. */

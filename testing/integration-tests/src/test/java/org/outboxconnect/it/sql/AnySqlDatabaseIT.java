@@ -668,7 +668,7 @@ abstract class AnySqlDatabaseIT {
 
   void createTopics() {
     TestDatabase.broker().createTopic(type + ".events", 1);
-    TestDatabase.broker().createTopic(type + ".dead-letters", 1);
+    TestDatabase.broker().createTopic(type + ".dead-letters", 1, Map.of("retention.ms", "-1"));
   }
 
   private Map<String, Object> kafka() {

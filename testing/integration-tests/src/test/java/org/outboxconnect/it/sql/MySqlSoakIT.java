@@ -84,7 +84,7 @@ class MySqlSoakIT {
     IntStream.range(0, ACCOUNTS)
         .forEach(id -> database.run("INSERT INTO accounts VALUES (%d, 0)".formatted(id)));
     broker.createTopic("account.events", 3);
-    broker.createTopic("soak.dead-letters", 1);
+    broker.createTopic("soak.dead-letters", 1, Map.of("retention.ms", "-1"));
     startRelay(0);
     startRelay(1);
     List<Future<Void>> writers =

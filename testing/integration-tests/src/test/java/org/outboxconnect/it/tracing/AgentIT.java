@@ -63,7 +63,7 @@ class AgentIT {
   private static TracedJvm start(String type, boolean hasRelay) {
     PostgresServer server = PIPELINE.stack().postgres();
     PIPELINE.stack().broker().createTopic(type + ".events", 1);
-    PIPELINE.stack().broker().createTopic(type + ".dead-letters", 1);
+    PIPELINE.stack().broker().createTopic(type + ".dead-letters", 1, Map.of("retention.ms", "-1"));
     String url =
         "%s?user=%s&password=%s"
             .formatted(server.jdbcUrl("shop"), server.user(), server.password());

@@ -45,6 +45,8 @@ public record Settings(
     int attempts,
     Backoff backoff,
     String deadLetterTopic,
+    boolean createsDeadLetterTopic,
+    boolean acceptsExpiringDeadLetters,
     KeyPolicy keyPolicy,
     SafeListener<InboxListener> listener) {
 

@@ -66,7 +66,7 @@ class ListenersIT {
 
   @BeforeAll
   static void start() {
-    topics = new Topics(PARCELS, INVOICES, REFUNDS, LABELS, Documents.TOPIC, "labels.dead-letters");
+    topics = new Topics(PARCELS, INVOICES, REFUNDS, LABELS, Documents.TOPIC);
     Map<String, Object> properties = Servers.newDatabase().properties();
     properties.put("spring.main.web-application-type", "servlet");
     properties.put("spring.jpa.hibernate.ddl-auto", "update");

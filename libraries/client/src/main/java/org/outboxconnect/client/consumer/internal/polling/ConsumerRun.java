@@ -3,7 +3,6 @@ package org.outboxconnect.client.consumer.internal.polling;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -11,7 +10,6 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -23,6 +21,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterSetup;
 
 /**
  * Runs an inbox consumer from start to shutdown: it connects to Kafka, runs the {@link PollLoop},
@@ -33,13 +32,7 @@ public final class ConsumerRun {
   private static final Logger LOG =
       System.getLogger("org.outboxconnect.client.consumer.InboxConsumer");
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
-
-  // How many times to look for the dead-letter topic before it counts as missing. One check is not
-  // enough, because a broker may learn of a new topic only after its creation has been confirmed.
-  private static final int NEW_TOPIC_CHECKS = 20;
-  private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(30);
 
@@ -103,14 +96,14 @@ public final class ConsumerRun {
       worker = started;
       PollLoop loop = new PollLoop(settings, consumer, identities, started, closing);
       state = loop::state;
-      poll(consumer, identities, loop);
+      poll(identities, loop);
       return loop.needsNewClient();
     }
   }
 
-  private void poll(Consumer<byte[], byte[]> consumer, TopicIdentities identities, PollLoop loop) {
+  private void poll(TopicIdentities identities, PollLoop loop) {
     try {
-      requireDeadLetterTopic(consumer, identities);
+      prepareDeadLetterTopic(identities);
       LOG.log(Level.INFO, "Inbox consumer [{0}] reads {1}", settings.name(), settings.topics());
       loop.run();
     } catch (Stopped e) {
@@ -150,38 +143,24 @@ public final class ConsumerRun {
           throw e;
         }
         keepWaiting();
-        closing.pause(RESOLVE_INTERVAL);
+        closing.pause(RETRY_INTERVAL);
       }
     }
   }
 
   /**
-   * Waits for the brokers, and fails if the dead-letter topic is missing. Without this check at
-   * startup, the consumer would fail only when it sends its first dead letter.
+   * Waits for the brokers, and prepares the dead-letter topic. Without this step at startup, the
+   * consumer would fail only when it sends its first dead letter.
    */
-  private void requireDeadLetterTopic(
-      Consumer<byte[], byte[]> consumer, TopicIdentities identities) {
-    int misses = 0;
+  private void prepareDeadLetterTopic(TopicIdentities identities) {
     while (true) {
       try {
         identities.awaitBrokers(this::keepWaiting);
-        List<PartitionInfo> partitions =
-            consumer.partitionsFor(settings.deadLetterTopic(), METADATA_TIMEOUT);
-        if (partitions != null && !partitions.isEmpty()) {
-          return;
-        } else if (++misses < NEW_TOPIC_CHECKS) {
-          closing.check();
-          closing.pause(NEW_TOPIC_INTERVAL);
-          continue;
-        }
-        throw new InboxConsumerException(
-            ("Dead-letter topic [%s] of consumer [%s] does not exist. [Hint: create it, with a"
-                    + " retention that leaves time to redrive, or name another one with"
-                    + " deadLetterTopic(…)]")
-                .formatted(settings.deadLetterTopic(), settings.name()),
-            null);
+        new DeadLetterSetup(settings, identities.admin()).run(closing);
+        return;
       } catch (RetriableException e) {
         keepWaiting();
+        closing.pause(RETRY_INTERVAL);
       }
     }
   }

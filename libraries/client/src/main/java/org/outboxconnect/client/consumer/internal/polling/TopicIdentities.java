@@ -29,8 +29,8 @@ import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity
 /**
  * Periodically asks the brokers for the IDs of the consumer's topics, so that the consumer can
  * detect a topic that was deleted and recreated. This class uses an admin client, because Kafka's
- * consumer API does not expose topic IDs. It also lends that client to two other requests, {@link
- * #awaitBrokers} and {@link #logStarts}. Not thread-safe.
+ * consumer API does not expose topic IDs. It also lends that client to other requests. Not
+ * thread-safe.
  */
 final class TopicIdentities implements AutoCloseable {
 
@@ -58,6 +58,10 @@ final class TopicIdentities implements AutoCloseable {
   TopicIdentities(Settings settings) {
     admin = Admin.create(KafkaSettings.admin(settings.kafka().consumer()));
     topics = settings.topics().stream().distinct().toList();
+  }
+
+  Admin admin() {
+    return admin;
   }
 
   /** Returns when a broker answers, and calls {@code waiting} several times a second until then. */

@@ -101,7 +101,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   private ConsumerThread thread(Subscription subscription, String client) {
     InboxConsumer consumer = builder(subscription, client).build();
-    return new ConsumerThread(subscription, consumer, properties.createDeadLetterTopic());
+    return new ConsumerThread(subscription, consumer);
   }
 
   private InboxConsumer.Builder builder(Subscription subscription, String client) {
@@ -119,6 +119,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
             .kafka(subscription.kafka(client))
             .topics(subscription.topics().toArray(String[]::new))
             .deadLetterTopic(subscription.deadLetterTopic())
+            .createDeadLetterTopic(properties.createDeadLetterTopic())
+            .acceptExpiringDeadLetters(properties.acceptExpiringDeadLetters())
             .transactions(springTransactions)
             .transactionPer(properties.transactionPer())
             .attempts(properties.attempts())

@@ -13,14 +13,11 @@ final class ConsumerThread {
   private final Subscription subscription;
   private final InboxConsumer consumer;
   private final Thread thread;
-  private boolean creatingTopic;
-  private boolean stopping;
 
-  ConsumerThread(Subscription subscription, InboxConsumer consumer, boolean createTopic) {
+  ConsumerThread(Subscription subscription, InboxConsumer consumer) {
     this.subscription = subscription;
     this.consumer = consumer;
-    this.creatingTopic = createTopic;
-    thread = new Thread(() -> run(createTopic), "inbox-poll-" + subscription.name());
+    thread = new Thread(this::run, "inbox-poll-" + subscription.name());
     // Use a non-daemon thread, so that the JVM keeps running even if the application has no web
     // server.
     thread.setDaemon(false);
@@ -38,16 +35,9 @@ final class ConsumerThread {
     return thread.isAlive();
   }
 
-  private void run(boolean createTopic) {
+  private void run() {
     try {
-      if (createTopic) {
-        DeadLetterTopics.create(subscription);
-      }
-      if (beginConsuming()) {
-        consumer.run();
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
+      consumer.run();
     } catch (RuntimeException | Error e) {
       LOG.error(
           "Inbox consumer [%s] stopped; its events remain in Kafka. [Hint: fix the cause and restart the application]"
@@ -56,19 +46,8 @@ final class ConsumerThread {
     }
   }
 
-  private synchronized boolean beginConsuming() {
-    creatingTopic = false;
-    return !stopping;
-  }
-
   /** Lets the transaction in flight finish, commits its offset and leaves the group. */
   void stop() {
-    synchronized (this) {
-      stopping = true;
-      if (creatingTopic) {
-        thread.interrupt();
-      }
-    }
     consumer.close();
   }
 }

@@ -38,6 +38,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param keyPolicy Whether later events of a key wait while an earlier one is a dead letter.
  * @param identifyBy What identifies a record. An IdFunction bean takes precedence.
  * @param createDeadLetterTopic Whether to create a missing dead-letter topic.
+ * @param acceptExpiringDeadLetters Whether a consumer starts although its dead-letter topic has a
+ *     finite retention or is compacted.
  * @param mirroredTopics For Idempotent listeners: maps the name of a mirrored topic to the name of
  *     the original topic, so that the records which they have already read there count as
  *     duplicates.
@@ -60,6 +62,7 @@ public record ListenerProperties(
     @DefaultValue("wait") KeyPolicy keyPolicy,
     @DefaultValue("event-id") IdentifyBy identifyBy,
     @DefaultValue("true") boolean createDeadLetterTopic,
+    @DefaultValue("false") boolean acceptExpiringDeadLetters,
     @DefaultValue Map<String, String> mirroredTopics,
     @DefaultValue Pruning pruning) {
 

@@ -102,7 +102,8 @@ class OwnSchemaIT {
 
   private ConfigurableApplicationContext listenAndTruncate() {
     Servers.broker().createTopic(database.name() + ".events", 1);
-    Servers.broker().createTopic(database.name() + ".dead-letters", 1);
+    Servers.broker()
+        .createTopic(database.name() + ".dead-letters", 1, Map.of("retention.ms", "-1"));
     properties.put("test.name", database.name());
     properties.put("spring.flyway.enabled", true);
     properties.put("spring.kafka.bootstrap-servers", Servers.broker().bootstrapServers());

@@ -102,7 +102,7 @@ class SpringAgentIT {
 
   private Map<String, Object> properties() {
     jdbc.execute("CREATE TABLE shipments (id int); CREATE TABLE invoices (headers text)");
-    Stream.of(".events", ".dead-letters", "-listed")
+    Stream.of(".events", "-listed")
         .forEach(suffix -> Servers.broker().createTopic(database.name() + suffix, 1));
     Map<String, Object> properties = database.properties();
     properties.put("test.name", database.name());

@@ -25,7 +25,7 @@ class VirtualThreadsIT {
   @Test
   void should_publish_and_consume_each_order_once_on_virtual_threads() {
     jdbc.execute("CREATE TABLE steps (step text, order_id text, thread text)");
-    Stream.of(".events", ".dead-letters", "-listed")
+    Stream.of(".events", "-listed")
         .forEach(suffix -> Servers.broker().createTopic(database.name() + suffix, 1));
 
     try (ChildProcess service = startService()) {
