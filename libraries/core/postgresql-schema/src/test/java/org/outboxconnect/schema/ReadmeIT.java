@@ -47,6 +47,9 @@ class ReadmeIT {
         assertThat(DecodedInserts.next(superuser))
             .extracting(row -> row.get("event_type") + row.get("headers"))
             .containsExactly("OrderPlaced{}", "OrderPlaced{\"schema\": \"2\"}", "OrderPaid{}");
+        for (String role : List.of("my_service", "outbox_connector", "outbox_watcher")) {
+          Sql.run(superuser, "ALTER ROLE %s PASSWORD 'change-me'".formatted(role));
+        }
       }
       assertRoles(server);
     }
