@@ -113,6 +113,20 @@ class OneTableTaskIT {
     }
   }
 
+  /** With this setting, Debezium's poll would return nothing although changes are queued. */
+  @Test
+  void should_confirm_no_queued_event_when_a_dispatch_interval_is_set() throws Exception {
+    install(new CdcDatabase());
+
+    try (DrivenCdcTask task = new DrivenCdcTask(settings("poll.dispatch.interval.ms", "600000"))) {
+      passOtherWal(task);
+      database.run(INSERT.formatted(1, 2));
+      passOtherWal(task);
+
+      assertThat(task.payloads).as("the events before the confirmed LSN").isEqualTo(range(1, 2));
+    }
+  }
+
   @Test
   void should_end_the_gap_of_a_replaced_slot_with_the_repairs_note() throws Exception {
     install(new CdcDatabase());

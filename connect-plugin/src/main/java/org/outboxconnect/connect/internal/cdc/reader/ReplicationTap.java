@@ -60,6 +60,10 @@ final class ReplicationTap implements AutoCloseable {
       settings.put("driver." + ORIGINAL_FACTORY, original);
     }
     settings.put("driver." + OWNER, id);
+    // An empty poll must prove that the queue is empty, because the slot then advances. With these
+    // keys, Debezium can keep queued changes back.
+    settings.remove("poll.dispatch.interval.ms");
+    settings.remove("queue.provider.type");
     BY_ID.put(id, this);
   }
 
