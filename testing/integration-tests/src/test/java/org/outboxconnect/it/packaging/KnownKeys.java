@@ -107,7 +107,7 @@ final class KnownKeys {
     }
     return key.matches(
         "(transforms|predicates)\\..*"
-            + "|topic\\.creation\\.\\w+\\.(include|partitions|replication\\.factor|retention\\.ms)");
+            + "|topic\\.creation\\.\\w+\\.(include|partitions|replication\\.factor|min\\.insync\\.replicas|retention\\.ms)");
   }
 
   private Object instance(String classKey) throws ReflectiveOperationException {
