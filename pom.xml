@@ -103,6 +103,7 @@
     <postgres16.version>16.16.0</postgres16.version>
     <postgres17.version>17.12.0</postgres17.version>
     <postgres18.version>18.7.0</postgres18.version>
+    <postgres19.version>19.0.0</postgres19.version>
     <!-- To unpack them: tar, and xz, which the JDK lacks. -->
     <commons-compress.version>1.28.0</commons-compress.version>
     <xz.version>1.13</xz.version>

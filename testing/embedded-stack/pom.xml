@@ -246,6 +246,11 @@
                   <artifactId>${postgres.binaries}</artifactId>
                   <version>${postgres18.version}</version>
                 </artifactItem>
+                <artifactItem>
+                  <groupId>io.zonky.test.postgres</groupId>
+                  <artifactId>${postgres.binaries}</artifactId>
+                  <version>${postgres19.version}</version>
+                </artifactItem>
               </artifactItems>
             </configuration>
           </execution>

@@ -28,7 +28,7 @@ class SchemaToolsIT {
   }
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {14, 15, 16, 17, 18})
+  @ValueSource(ints = {14, 15, 16, 17, 18, 19})
   @Tag("soak")
   @RequiredTool("psql")
   void should_deliver_on_each_version_when_any_tool_has_run_the_migrations(int major)

@@ -22,7 +22,7 @@ import org.tukaani.xz.XZInputStream;
 /** The programs of one major version, unpacked once for all builds of this user. */
 final class PostgresBinaries {
 
-  static final List<Integer> MAJORS = List.of(14, 15, 16, 17, 18);
+  static final List<Integer> MAJORS = List.of(14, 15, 16, 17, 18, 19);
 
   private static final String FOLDER = "testing/embedded-stack/target/postgres-binaries";
 

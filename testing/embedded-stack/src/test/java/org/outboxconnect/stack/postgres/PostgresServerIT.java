@@ -193,7 +193,7 @@ class PostgresServerIT {
   void should_list_the_majors_when_an_unknown_one_is_wanted() {
     assertThatThrownBy(() -> PostgresServer.builder().major(13).start(work))
         .isInstanceOf(StackException.class)
-        .hasMessageContainingAll("[13]", "[14, 15, 16, 17, 18]");
+        .hasMessageContainingAll("[13]", "[14, 15, 16, 17, 18, 19]");
   }
 
   @Test

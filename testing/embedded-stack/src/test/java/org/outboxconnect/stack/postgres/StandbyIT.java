@@ -33,7 +33,7 @@ class StandbyIT {
 
   @ParameterizedTest
   @Tag("soak")
-  @ValueSource(ints = {14, 15, 16, 17, 18})
+  @ValueSource(ints = {14, 15, 16, 17, 18, 19})
   void should_follow_the_primary_and_take_writes_once_promoted_when_the_major_is(int major)
       throws SQLException {
     try (PostgresServer primary = PostgresServer.builder().major(major).start(work)) {
