@@ -30,6 +30,7 @@ DECLARE
   heartbeat regclass;
   registry regclass;
   other regclass;
+  excluded regclass;
   publication pg_catalog.pg_publication;
   name text;
   filter text;
@@ -125,6 +126,16 @@ BEGIN
           OR EXISTS (
             SELECT FROM pg_publication_namespace JOIN pg_class ON relnamespace = pnnspid
             WHERE pnpubid = p.oid AND pg_class.oid = outbox)));
+    END IF;
+
+    -- The entries of a publication FOR ALL TABLES are the tables that it excludes.
+    SELECT prrelid INTO excluded FROM pg_publication_rel JOIN pg_publication AS p ON p.oid = prpubid
+    WHERE pubname = name AND puballtables AND prrelid IN (outbox, heartbeat);
+    IF FOUND THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'object_not_in_prerequisite_state',
+        MESSAGE = format('Publication "%s" exists, but excludes %s. Nothing was changed.', name, excluded),
+        HINT = format('Run ALTER PUBLICATION %I SET ALL TABLES, with an EXCEPT clause that omits this table, then this file again.', name);
     END IF;
 
     SELECT * INTO publication FROM pg_publication WHERE pubname = name;

@@ -2,8 +2,9 @@
 -- Until the slot exists, the connector reads the events from the table.
 --
 -- A file of its own, because a slot can't be made in a transaction that has written. Waits for
--- transactions that are open. Needs wal_level = logical, and a role that may replicate, or a superuser. The
--- login must be a member of outbox_owner, also if it has changed to another role for this file.
+-- transactions that are open. Needs a role that may replicate, or a superuser, and before PostgreSQL 19
+-- wal_level = logical. The login must be a member of outbox_owner, also if it has changed to another role
+-- for this file.
 --
 -- It replaces a slot that PostgreSQL has invalidated or cannot decode, and ends the effect of outbox_give_up_slots.
 --

@@ -1,4 +1,4 @@
--- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 18. For review
+-- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 19. For review
 -- only: do not run or edit this file. scripts/migration rewrites it.
 -- Each section after the first shows only the functions that no earlier section has.
 

@@ -3356,7 +3356,7 @@ BEGIN
   SELECT pubname, max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap') AS gap_until INTO noted
   FROM pg_publication AS publication JOIN pg_publication_rel ON prpubid = publication.oid,
     regexp_matches(obj_description(publication.oid, 'pg_publication'), '^Outbox Connect: (possible gap|gaps acknowledged) until (\S+)', 'gn') AS note
-  WHERE prrelid = source AND is_new
+  WHERE prrelid = source AND NOT puballtables AND is_new
   GROUP BY pubname
   HAVING max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap')
        > coalesce(max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'gaps acknowledged'), '');
@@ -5911,8 +5911,10 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns whether a publication publishes the inserts into a table, either because it lists the table or because it is FOR
--- ALL TABLES. The connector's functions use it to find the tables that a slot carries. Despite
+-- ALL TABLES and does not exclude it. The connector's functions use it to find the tables that a slot carries. Despite
 -- the argument's name, the table does not have to be an outbox.
+--
+-- The entries that pg_publication_rel has for a publication FOR ALL TABLES are the tables of its EXCEPT clause.
 CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5920,7 +5922,10 @@ AS $function$
   SELECT EXISTS (
     SELECT FROM pg_publication AS p
     WHERE p.pubname = publication::name AND p.pubinsert
-      AND (p.puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = outbox)))
+      AND CASE WHEN p.puballtables
+        THEN NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid IN (outbox, pg_partition_root(outbox)))
+        ELSE EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = outbox)
+      END)
 $function$;
 
 COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';
@@ -6031,7 +6036,7 @@ BEGIN
       WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
       WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
         THEN 'publication_filter'
-      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+      WHEN NOT outbox_home.outbox_is_published(outbox, publication) OR NOT p.puballtables AND NOT EXISTS (
         SELECT FROM pg_publication_rel
         WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
           AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
@@ -6118,19 +6123,26 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the current end of the WAL. Callers such as outbox_cdc_hold store this LSN as a boundary. Everything that
 -- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
--- On Aurora, pg_current_wal_insert_lsn() raises an error if wal_level is not logical. At such a wal_level, this function
--- therefore returns the LSN of the last checkpoint instead.
+-- On Aurora, pg_current_wal_insert_lsn() raises an error while logical decoding is off. The function then returns the LSN
+-- of the last checkpoint instead.
 --
--- That LSN is good enough as a boundary. No logical slot exists at such a wal_level. Changing wal_level takes a restart,
--- and a restart writes a checkpoint. The last checkpoint therefore lies after all WAL that an earlier logical slot has
--- read, and before all WAL that a future logical slot will read.
+-- Before PostgreSQL 19, that LSN is good enough as a boundary. Turning decoding on or off takes a restart, which writes a
+-- checkpoint. The last checkpoint therefore lies after all WAL that an earlier logical slot has read, and before all WAL
+-- that a future one will read. From 19 on, dropping the last logical slot turns decoding off without a checkpoint. So
+-- even then, the function uses the checkpoint only if the server refuses the call.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
-  IF current_setting('wal_level') = 'logical' THEN
+  IF coalesce(current_setting('effective_wal_level', true), current_setting('wal_level')) = 'logical' THEN
     RETURN pg_current_wal_insert_lsn();
+  ELSIF current_setting('server_version_num')::integer >= 190000 THEN
+    BEGIN
+      RETURN pg_current_wal_insert_lsn();
+    EXCEPTION WHEN object_not_in_prerequisite_state THEN
+      NULL;
+    END;
   END IF;
   RETURN (pg_control_checkpoint()).checkpoint_lsn;
 END
@@ -7557,7 +7569,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 38 -- of Outbox Connect
+  SELECT 39 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -10080,7 +10092,8 @@ BEGIN
   WHERE outbox_table = outbox AND checked IS NOT NULL ORDER BY shard LIMIT 1;
   IF obstacle IS NOT NULL THEN
     -- The migrations always create table outbox, also where only other outboxes are used.
-    is_used := entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox);
+    is_used := entry.relay = 'cdc' OR EXISTS (
+      SELECT FROM pg_publication_rel JOIN pg_publication AS p ON p.oid = prpubid WHERE prrelid = outbox AND NOT puballtables);
     IF NOT is_used THEN
       EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
     END IF;

@@ -103,7 +103,7 @@ DECLARE
 BEGIN
   IF pg_is_in_recovery() THEN
     RAISE EXCEPTION 'This server is a standby.' USING HINT = 'Run the repair on the primary.';
-  ELSIF current_setting('wal_level') <> 'logical' THEN
+  ELSIF current_setting('wal_level') = 'minimal' OR current_setting('wal_level') = 'replica' AND version < 190000 THEN
     RAISE EXCEPTION 'wal_level is %, but a slot needs logical.', current_setting('wal_level')
       USING HINT = 'Set wal_level = logical, restart the server, and run the repair again.';
   ELSIF slot !~ '^[a-z0-9_]{1,63}$' OR octet_length(publication) > 63 THEN
@@ -155,7 +155,7 @@ BEGIN
     SELECT coalesce(array_agg(prrelid), '{}'), coalesce(array_agg(prrelid) FILTER (WHERE to_jsonb(entry) ->> 'prqual' IS NOT NULL), '{}')
     INTO listed, faulty
     FROM pg_publication_rel AS entry
-    WHERE prpubid = pub.oid
+    WHERE prpubid = pub.oid AND NOT pub.puballtables -- The entries of FOR ALL TABLES are its exceptions.
       AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname IN ('aggregate_type', 'aggregate_id'));
     outboxes := listed || ARRAY(SELECT to_regclass(name) FROM jsonb_object_keys(taken_out) AS name);
 
@@ -165,7 +165,7 @@ BEGIN
       SELECT FROM pg_publication AS other
       WHERE pubname <> publication AND (
         pubname = 'outbox' AND (pg_identify_object('pg_class'::regclass, named, 0)).schema = 'public'
-        OR pubname IN (SELECT slot_name FROM pg_get_replication_slots())
+        OR pubname IN (SELECT slot_name FROM pg_get_replication_slots()) AND NOT puballtables
           AND EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = other.oid AND prrelid = named)))
     THEN
       named := NULL;
@@ -556,7 +556,8 @@ BEGIN
   FOR target IN
     SELECT attrelid FROM pg_attribute JOIN pg_class ON oid = attrelid
     WHERE attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'published_at')
-      AND relkind IN ('r', 'p') AND NOT relispartition AND oid NOT IN (SELECT prrelid FROM pg_publication_rel)
+      AND relkind IN ('r', 'p') AND NOT relispartition
+      AND oid NOT IN (SELECT prrelid FROM pg_publication_rel JOIN pg_publication AS other ON other.oid = prpubid WHERE NOT puballtables)
       AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AND NOT row_security_active(oid)
     GROUP BY 1 HAVING count(*) = 6
   LOOP

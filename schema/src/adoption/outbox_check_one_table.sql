@@ -35,7 +35,7 @@ BEGIN
   SELECT pubname, max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap') AS gap_until INTO noted
   FROM pg_publication AS publication JOIN pg_publication_rel ON prpubid = publication.oid,
     regexp_matches(obj_description(publication.oid, 'pg_publication'), '^Outbox Connect: (possible gap|gaps acknowledged) until (\S+)', 'gn') AS note
-  WHERE prrelid = source AND is_new
+  WHERE prrelid = source AND NOT puballtables AND is_new
   GROUP BY pubname
   HAVING max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap')
        > coalesce(max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'gaps acknowledged'), '');

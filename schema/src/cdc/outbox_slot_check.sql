@@ -22,7 +22,7 @@ BEGIN
       WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
       WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
         THEN 'publication_filter'
-      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+      WHEN NOT outbox_home.outbox_is_published(outbox, publication) OR NOT p.puballtables AND NOT EXISTS (
         SELECT FROM pg_publication_rel
         WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
           AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(

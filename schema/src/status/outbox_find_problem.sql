@@ -50,7 +50,8 @@ BEGIN
   WHERE outbox_table = outbox AND checked IS NOT NULL ORDER BY shard LIMIT 1;
   IF obstacle IS NOT NULL THEN
     -- The migrations always create table outbox, also where only other outboxes are used.
-    is_used := entry.relay = 'cdc' OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = outbox);
+    is_used := entry.relay = 'cdc' OR EXISTS (
+      SELECT FROM pg_publication_rel JOIN pg_publication AS p ON p.oid = prpubid WHERE prrelid = outbox AND NOT puballtables);
     IF NOT is_used THEN
       EXECUTE format('SELECT (SELECT min(position) FROM %s WHERE published_at IS NULL) IS NOT NULL', outbox) INTO is_used;
     END IF;

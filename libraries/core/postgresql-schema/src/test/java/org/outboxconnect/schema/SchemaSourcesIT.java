@@ -39,7 +39,7 @@ class SchemaSourcesIT {
       Readme.ROOT.resolve("schema/generated/write_functions.sql");
   private static final String HEADER =
       """
-      -- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 18. For review
+      -- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 19. For review
       -- only: do not run or edit this file. scripts/migration rewrites it.
       -- Each section after the first shows only the functions that no earlier section has.
       """;
@@ -87,7 +87,7 @@ class SchemaSourcesIT {
 
   /** Outside public, the default privileges are the opposite of PostgreSQL's. */
   private static TestDatabase emptyDatabase(String schema) throws SQLException {
-    TestDatabase database = TestDatabase.empty(18);
+    TestDatabase database = TestDatabase.empty(19);
     if (!schema.equals("public")) {
       database.run(
           "CREATE SCHEMA " + schema,
@@ -128,7 +128,7 @@ class SchemaSourcesIT {
   @Test
   void should_match_the_write_functions_of_each_relay() throws Exception {
     List<String> parts = new ArrayList<>(List.of(HEADER));
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run(OUTBOX.installation());
       for (String change :
           List.of("SELECT outbox_set_relay('cdc')", "SELECT outbox_set_relay('polling')")) {
@@ -152,7 +152,7 @@ class SchemaSourcesIT {
     Path reference = Readme.ROOT.resolve("docs/reference/sql.md");
     String page = Files.readString(reference);
     String handWritten = page.substring(0, page.indexOf('\n', page.indexOf("<!-- Generated")) + 1);
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run(OUTBOX.installation(), INBOX.installation());
       SchemaScripts.ROLES.apply(database.admin());
       String query =

@@ -50,8 +50,8 @@ public record PostgresStatus(PostgresClient database, String table) {
         (to_jsonb(status) ->> 'pending_rows')::bigint AS pending_count, (to_jsonb(status) ->> 'table_bytes')::bigint AS table_size,
         jsonb_exists(to_jsonb(status), 'pending_rows') AS keeps_rows,
         extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
-        EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prrelid = c.oid)
-          OR EXISTS (SELECT FROM pg_catalog.pg_publication WHERE puballtables AND pubname = publication_name) AS published,
+        EXISTS (SELECT FROM pg_catalog.pg_publication AS p LEFT JOIN pg_catalog.pg_publication_rel ON prpubid = p.oid AND prrelid = c.oid
+                WHERE CASE WHEN puballtables THEN pubname = publication_name AND prrelid IS NULL ELSE prrelid IS NOT NULL END) AS published,
         EXISTS (SELECT FROM pg_catalog.pg_replication_slots AS s
                 WHERE s.slot_name = ANY (slots) AND s.database = pg_catalog.current_database()) AS has_slot,
         CASE WHEN relay IN ('polling', 'switching') THEN %s END AS instances
