@@ -7,6 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
@@ -218,12 +219,11 @@ final class DatabaseChecks {
 
   private void slots(Outbox state) throws SQLException {
     List<String> slots = state.slots();
-    String walLevel = database.text("SHOW wal_level");
-    if (!"logical".equals(walLevel)) {
+    if (!database.holds("SELECT " + LogicalDecoding.IS_POSSIBLE)) {
       report.error(
           "wal-level",
           database.url().database(),
-          "wal_level is " + walLevel,
+          "wal_level is " + database.text("SHOW wal_level"),
           "No slot can be created, so the connector cannot stream events",
           "run `ALTER SYSTEM SET wal_level = logical`, and restart PostgreSQL; or run `outboxctl install --relay polling`");
     }

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
@@ -26,7 +27,8 @@ import picocli.CommandLine.Option;
 final class AdoptionEnd {
 
   private static final String IS_PUBLISHED =
-      "SELECT true FROM pg_publication JOIN pg_publication_rel ON prpubid = pg_publication.oid WHERE pubname = ? AND prrelid = ?::regclass";
+      "SELECT true FROM pg_publication JOIN %s AS entry ON prpubid = pg_publication.oid WHERE pubname = ? AND prrelid = ?::regclass"
+          .formatted(LogicalDecoding.LISTED_TABLES);
   private static final String IS_CONNECTED =
       "SELECT true FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'outbox-cdc'";
 

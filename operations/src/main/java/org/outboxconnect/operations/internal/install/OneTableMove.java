@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
@@ -35,15 +36,16 @@ record OneTableMove(Control control, String table, Connector connector) {
   /** Lists the tables that a publication has by name, and that have the columns of an event. */
   private static final String OUTBOXES =
       """
-      SELECT format('%I.%I', nspname, relname),
+      SELECT format('%%I.%%I', nspname, relname),
         EXISTS (SELECT FROM pg_trigger WHERE tgrelid = prrelid AND tgname = 'outbox_forward'),
         EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname = 'position' AND attidentity <> '')
-      FROM pg_publication JOIN pg_publication_rel ON prpubid = pg_publication.oid
+      FROM pg_publication JOIN %s AS entry ON prpubid = pg_publication.oid
       JOIN pg_class ON pg_class.oid = prrelid JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE pubname = ? AND EXISTS (
         SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname IN ('aggregate_type', 'aggregate_id'))
       ORDER BY 1
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   private static final String REPAIR =
       "run %s first; see docs/guides/one-table.md#repair-the-setup".formatted(OneTable.REPAIR);

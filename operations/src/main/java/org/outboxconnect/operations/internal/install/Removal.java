@@ -75,7 +75,7 @@ record Removal(PostgresDatabase database, Migrations migrations) {
         PERFORM outbox_end_adoption(source_table) FROM outbox_adoptions;
         FOREACH command IN ARRAY ARRAY[
           (SELECT 'DROP PUBLICATION ' || string_agg(quote_ident(pubname), ', ') FROM pg_publication AS publication
-           WHERE pubname IN (SELECT publication_name FROM outbox_shards)
+           WHERE pubname IN (SELECT publication_name FROM outbox_shards) AND NOT puballtables
              AND pubname <> ALL (ARRAY(SELECT adopted_publication FROM outbox_registry WHERE adopted_publication IS NOT NULL))
              AND (SELECT bool_and(prrelid = ANY (ours)) FROM pg_publication_rel WHERE prpubid = publication.oid)),
           (SELECT 'DROP VIEW ' || string_agg(oid::regclass::text, ', ') FROM pg_class WHERE oid = ANY (ours) AND relkind = 'v'),

@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.install;
 
 import java.sql.SQLException;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.render.Platform;
@@ -49,7 +50,7 @@ public final class ServerCheck {
     if (target.relay() == Relay.CDC) {
       require(
           database,
-          "current_setting('wal_level') = 'logical'",
+          LogicalDecoding.IS_POSSIBLE,
           "CDC needs wal_level = logical",
           platform.cdcHint() + ", or use --relay polling");
       requireReplication(

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.server;
 
 import java.sql.SQLException;
 import java.util.List;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.operations.internal.cli.CommandException;
 
 /**
@@ -42,14 +43,15 @@ public final class Registry {
       """
       SELECT DISTINCT ON (1) class.oid, 'unknown', coalesce(names[1], 'outbox'), coalesce(names[2], 'outbox'), coalesce(names[3], '1')::integer,
         class.oid IN (SELECT outbox_table::oid FROM outbox_marks UNION ALL
-          SELECT prrelid FROM pg_publication_rel JOIN pg_publication AS publication ON publication.oid = prpubid
+          SELECT prrelid FROM %s AS entry JOIN pg_publication AS publication ON publication.oid = prpubid
           WHERE starts_with(pubname, coalesce(names[2], 'outbox')))
       FROM pg_class AS class JOIN pg_proc AS emit ON pronamespace = relnamespace AND proname = relname || '_emit',
       regexp_match(obj_description(emit.oid, 'pg_proc'),
         'while slot "([a-z0-9_]+)" of this database can be read and publication "(.*)" has the table(?:, in each of ([0-9]+) shards)?, and') AS names
-      WHERE strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', current_schema())) > 0
+      WHERE strpos(prosrc, format('coalesce(given.id, %%I.outbox_uuidv7()', current_schema())) > 0
       ORDER BY 1, names NULLS LAST
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   /**
    * Reconstructs the outboxes from their generated functions {@code <table>_names}. The query reads

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
@@ -20,9 +21,10 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
       """
       SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE pg_class.oid = to_regclass('outbox_registry') OR relname = 'outbox_heartbeat' AND pg_class.oid IN (
-        SELECT prrelid FROM pg_publication_rel JOIN pg_publication ON pg_publication.oid = prpubid WHERE pubname = ?)
+        SELECT prrelid FROM %s AS entry JOIN pg_publication ON pg_publication.oid = prpubid WHERE pubname = ?)
       GROUP BY 1 ORDER BY 1
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   /**
    * Finds a published table that has the columns of an event, and is neither one of our outboxes
@@ -31,13 +33,14 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
    */
   private static final String OWN_TABLE =
       """
-      SELECT prrelid::regclass::text FROM pg_publication JOIN pg_publication_rel ON prpubid = pg_publication.oid
+      SELECT prrelid::regclass::text FROM pg_publication JOIN %s AS entry ON prpubid = pg_publication.oid
       JOIN pg_attribute ON attrelid = prrelid AND replace(lower(attname), '_', '') IN ('aggregateid', 'payload')
       WHERE pubname = ?
         AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname = 'position' AND attidentity <> '')
         AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = prrelid AND tgname = 'outbox_forward')
       GROUP BY prrelid HAVING count(*) = 2
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   private static final String ONLY_IN_SLOT =
       """

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.contract.internal.postgresql.ServerVersion;
 
@@ -35,14 +36,15 @@ public record OneTableCheck(
   private static final String SLOT =
       """
       SELECT CASE
-        WHEN current_setting('wal_level') <> 'logical' THEN 'WAL_LEVEL'
+        WHEN NOT %s THEN 'WAL_LEVEL'
         WHEN slot_name IS NULL THEN 'MISSING'
         WHEN database IS DISTINCT FROM current_database() OR plugin <> 'pgoutput' OR temporary THEN 'FOREIGN'
         WHEN wal_status = 'lost' THEN 'LOST'
         WHEN two_phase THEN 'TWO_PHASE'
         ELSE 'USABLE' END
       FROM (SELECT) AS one LEFT JOIN pg_replication_slots ON slot_name = ?::name
-      """;
+      """
+          .formatted(LogicalDecoding.IS_POSSIBLE);
 
   private static final String PUBLICATION =
       "SELECT pubinsert, obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = ?::name";
@@ -59,11 +61,12 @@ public record OneTableCheck(
         entry ->> 'prqual' IS NOT NULL,
         EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_append')
           AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'position' AND attidentity <> '')
-      FROM pg_publication AS publication JOIN pg_publication_rel AS listed ON prpubid = publication.oid
+      FROM pg_publication AS publication JOIN %s AS listed ON prpubid = publication.oid
       JOIN pg_class AS class ON class.oid = prrelid JOIN pg_namespace AS namespace ON namespace.oid = relnamespace,
         to_jsonb(listed) AS entry
       WHERE pubname = ?::name ORDER BY 1
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   private enum SlotState {
     WAL_LEVEL,

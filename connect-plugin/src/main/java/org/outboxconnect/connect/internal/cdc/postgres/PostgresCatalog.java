@@ -59,7 +59,7 @@ final class PostgresCatalog implements Catalog {
         SELECT FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = relnamespace, pg_publication AS publication,
           LATERAL (SELECT class.oid, coalesce(pg_partition_root(class.oid)::oid, class.oid)) AS tables (own, root)
         WHERE nspname = ?::name AND relname = ?::name AND pubname = ?::name AND (puballtables %s)
-          AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid IN (own, root))
+          AND (puballtables OR NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = publication.oid AND prrelid IN (own, root)))
           AND NOT EXISTS (
             SELECT FROM pg_proc WHERE pronamespace = namespace.oid
               AND proname IN (relname || '_append', regexp_replace(relname, '_p[0-9]{8}(_[0-9]+)?$', '') || '_append'))

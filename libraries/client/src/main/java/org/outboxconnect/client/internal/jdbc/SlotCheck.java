@@ -20,14 +20,15 @@ public final class SlotCheck {
   public static final SlotCheck SAME_NAME = new SlotCheck("pubname", "true", "");
 
   /**
-   * The entries of the publications that list the table by name. PostgreSQL 14 has no column {@code
-   * prqual}, and then resolves that name in the outer query.
+   * The entries of the publications that list the table by name, and not as an exception.
+   * PostgreSQL has the column {@code prqual} from version 15 on, and {@code prexcept} from 19 on.
+   * Older versions resolve those names in the outer query.
    */
   private static final String ENTRIES =
       """
-      (SELECT NULL AS prqual) AS absent,
+      (SELECT NULL AS prqual, false AS prexcept) AS absent,
       LATERAL (SELECT prpubid, xmax, prqual IS NULL AS has_all_rows FROM pg_catalog.pg_publication_rel
-               WHERE prrelid = %s::regclass) AS entry\
+               WHERE prrelid = %s::regclass AND NOT prexcept) AS entry\
       """;
 
   /** A catalog's path has the database's OID, and costs less than a scan of pg_database. */

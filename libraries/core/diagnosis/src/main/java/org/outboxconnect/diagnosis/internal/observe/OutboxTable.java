@@ -70,10 +70,11 @@ record OutboxTable(String schema, String table) {
       """
           .formatted(MANY_DEAD_ROWS);
 
+  /** The entries of a publication {@code FOR ALL TABLES} are the tables that it excludes. */
   private static final String BY_NAME =
       """
       p.puballtables
-      OR EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS r
+      <> EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS r
                  JOIN outbox ON outbox.oid = r.prrelid WHERE r.prpubid = p.oid)
       """;
 

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.StandaloneTable;
 
@@ -26,7 +27,7 @@ final class StandaloneTableProbe {
         SELECT c.oid, c.relname, c.relnamespace, listed.prrelid IS NOT NULL AS is_listed
         FROM pg_catalog.pg_attribute AS telling
         JOIN pg_catalog.pg_class AS c ON c.oid = telling.attrelid
-        LEFT JOIN (SELECT DISTINCT prrelid FROM pg_catalog.pg_publication_rel) AS listed ON listed.prrelid = c.oid
+        LEFT JOIN (SELECT DISTINCT prrelid FROM %1$s AS entry) AS listed ON listed.prrelid = c.oid
         WHERE telling.attname = 'aggregate_type'
           AND telling.attrelid = ANY (ARRAY(SELECT oid FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND relpersistence = 'p'
                                             AND (relname = 'outbox' OR EXISTS (SELECT FROM pg_catalog.pg_publication))))
@@ -40,18 +41,20 @@ final class StandaloneTableProbe {
             SELECT FROM pg_catalog.pg_class WHERE relname = 'outbox_registry' AND relnamespace = c.relnamespace)))
       SELECT pg_catalog.current_database() AS database, n.nspname, c.relname, c.is_listed,
              ARRAY(SELECT p.pubname::text FROM pg_catalog.pg_publication AS p
-                   JOIN pg_catalog.pg_publication_rel AS r ON r.prpubid = p.oid AND r.prrelid = c.oid
-                   WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS other
+                   JOIN %1$s AS r ON r.prpubid = p.oid AND r.prrelid = c.oid
+                   WHERE NOT EXISTS (SELECT FROM %1$s AS other
                                      WHERE other.prpubid = p.oid AND other.prrelid NOT IN (SELECT oid FROM outbox))) AS own_publications
       FROM outbox AS c
       JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
       ORDER BY n.nspname, c.relname
-      """;
+      """
+          .formatted(LogicalDecoding.LISTED_TABLES);
 
   private static final String EMPTY_PUBLICATIONS =
       """
       SELECT pubname FROM pg_catalog.pg_publication AS p
       WHERE NOT puballtables AND NOT EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prpubid = p.oid)
+        AND pg_catalog.to_jsonb(p) ->> 'puballsequences' IS DISTINCT FROM 'true'
       """;
 
   /** PostgreSQL 15 and later can also publish a whole schema. */
