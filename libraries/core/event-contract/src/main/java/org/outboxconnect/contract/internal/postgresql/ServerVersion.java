@@ -11,7 +11,7 @@ import java.util.Map;
 public record ServerVersion(int number) {
 
   /** For each major version, the first minor version whose slots skip no rows. */
-  private static final Map<Integer, Integer> WITHOUT_SKIPS = Map.of(14, 19, 15, 13, 16, 9, 17, 5);
+  private static final Map<Integer, Integer> WITHOUT_SKIPS = Map.of(14, 18, 15, 13, 16, 9, 17, 5);
 
   /** For each major version, the first minor version without any of those bugs. */
   private static final Map<Integer, Integer> WITHOUT_BUGS =

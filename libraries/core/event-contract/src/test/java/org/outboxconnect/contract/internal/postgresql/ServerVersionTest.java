@@ -9,7 +9,8 @@ class ServerVersionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "140018, true, true",
+    "140017, true, true",
+    "140018, false, true",
     "140019, false, false",
     "150012, true, true",
     "150013, false, true",
