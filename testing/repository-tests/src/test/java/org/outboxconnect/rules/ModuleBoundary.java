@@ -209,6 +209,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.pipeline..",
                           "io.debezium.service..",
                           "io.debezium.spi.schema",
+                          "io.debezium.jdbc", // only for the connection factory, see CodeRules
                           "javax.management", // a task reads its producer's metrics
                           "javax.net", // it closes the sockets of a Debezium that cannot stop
                           "org.outboxconnect.smt",
