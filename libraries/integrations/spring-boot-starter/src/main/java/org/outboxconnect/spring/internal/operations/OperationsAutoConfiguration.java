@@ -14,7 +14,6 @@ import org.outboxconnect.spring.internal.StatementHook;
 import org.outboxconnect.spring.internal.Switches;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.operations.HousekeepingScheduler.Job;
-import org.outboxconnect.spring.internal.publish.ListedTopicsCheck;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.spring.internal.relay.RelayProperties;
 import org.springframework.beans.factory.BeanFactory;
@@ -23,7 +22,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -98,13 +96,6 @@ public final class OperationsAutoConfiguration {
         StatementHook.verify(beans);
       }
     };
-  }
-
-  // The test kit makes the outbox accept every topic, but only when a test begins.
-  @Bean
-  @ConditionalOnMissingBean(type = "org.outboxconnect.test.spring.OutboxTester")
-  ListedTopicsCheck outboxListedTopicsCheck(Migrations migrations, BeanFactory beans) {
-    return new ListedTopicsCheck(migrations, beans);
   }
 
   private static boolean listsTopics(Environment environment) {

@@ -21,13 +21,14 @@ import org.springframework.context.SmartLifecycle;
  * <p>The embedded relay needs no check, because it declares the topics itself. Neither do stores
  * other than PostgreSQL, which accept any topic and keep its events until a relay lists it.
  */
-public record ListedTopicsCheck(Migrations migrations, BeanFactory beans)
-    implements SmartLifecycle {
+record ListedTopicsCheck(BeanFactory beans) implements SmartLifecycle {
 
   @Override
   public void start() {
     KafkaSendProperties sends = beans.getBeanProvider(KafkaSendProperties.class).getIfAvailable();
+    Migrations migrations = beans.getBeanProvider(Migrations.class).getIfUnique();
     if (sends != null
+        && migrations != null
         && sends.enabled()
         && !migrations.isOtherDatabase()
         && beans.getBeanProvider(ManagedRelay.class).getIfAvailable() == null

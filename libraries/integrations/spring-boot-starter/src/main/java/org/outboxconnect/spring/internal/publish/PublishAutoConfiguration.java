@@ -66,6 +66,13 @@ public final class PublishAutoConfiguration {
     return new LateAppends(outbox);
   }
 
+  // The test kit makes the outbox accept every topic, but only when a test begins.
+  @Bean
+  @ConditionalOnMissingBean(type = "org.outboxconnect.test.spring.OutboxTester")
+  ListedTopicsCheck outboxListedTopicsCheck(BeanFactory beans) {
+    return new ListedTopicsCheck(beans);
+  }
+
   @Bean
   OutsideSends outboxOutsideSends(
       KafkaSendProperties sends, OutboxProperties properties, BeanFactory beans) {
