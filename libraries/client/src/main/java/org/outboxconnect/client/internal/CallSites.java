@@ -13,7 +13,7 @@ public final class CallSites {
   private static final Pattern FRAMEWORK =
       Pattern.compile(
           "(javax?|jdk|sun|com\\.sun|jakarta|kotlin|brave|reactor|io\\.(micrometer|opentelemetry)|org\\.(apache|hibernate|springframework(?!\\.samples)"
-              + "|outboxconnect\\.(client|spring\\.internal)))\\..*|.*\\$(\\$|Proxy).*");
+              + "|outboxconnect\\.(client|spring\\.(internal|Outbox$))))(\\..*)?|.*\\$(\\$|Proxy).*");
 
   private CallSites() {}
 

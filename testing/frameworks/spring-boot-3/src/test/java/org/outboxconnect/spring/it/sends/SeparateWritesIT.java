@@ -185,6 +185,21 @@ class SeparateWritesIT {
   }
 
   @Test
+  void should_name_each_call_site_of_publish(CapturedOutput log) {
+    Outbox outbox = app.getBean(Outbox.class);
+
+    transactions()
+        .executeWithoutResult(_ -> {
+          app.publishEvent(new CommittedReadOnly(() -> outbox.publish(new OrderPlaced("first"))));
+          app.publishEvent(new CommittedReadOnly(() -> outbox.publish(new OrderPlaced("second"))));
+        });
+
+    assertThat(log.getAll().lines().filter(line -> line.contains("sends to topic")))
+        .hasSize(2)
+        .allMatch(line -> line.contains("should_name_each_call_site_of_publish"));
+  }
+
+  @Test
   @SuppressWarnings("unchecked")
   void should_name_the_thread_when_a_transaction_calls_an_async_sender(CapturedOutput log) {
     transactions()
