@@ -69,6 +69,16 @@ public final class Analysis {
     Effects() {
       this(EnumSet.noneOf(Effect.class), new LinkedHashSet<>(), new LinkedHashSet<>());
     }
+
+    /**
+     * Returns the messages of code that runs outside its caller's transaction. There, even an event
+     * for the outbox, or a send that has a transaction of its own, is half of a dual write.
+     */
+    Set<Publish> whenDetached() {
+      return publishes.isEmpty() && kinds.contains(Effect.PUBLISHES)
+          ? Set.of(Publish.send(Argument.UNKNOWN))
+          : publishes;
+    }
   }
 
   /** The calls of a routine that write to the database, and those that may change data. */
@@ -259,8 +269,10 @@ public final class Analysis {
       if (call.scope().isAsync()) {
         effects.publishes.addAll(handOver(place, ofCall, beside));
       } else {
-        ofCall.publishes.forEach(
-            each -> pass(place, each, beside).ifPresent(effects.publishes::add));
+        boolean isInHook = call.scope() == Scope.AFTER_COMMIT && routine.events.isEmpty();
+        for (Publish publish : isInHook ? ofCall.whenDetached() : ofCall.publishes) {
+          pass(place, publish, beside).ifPresent(effects.publishes::add);
+        }
       }
     });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
@@ -284,14 +296,10 @@ public final class Analysis {
    * thread. A transaction on its own thread can only resolve the second comparison.
    */
   private List<Publish> handOver(Place place, Effects ofCall, Changes beside) {
-    Set<Publish> publishes = ofCall.publishes;
-    if (publishes.isEmpty() && ofCall.kinds.contains(Effect.PUBLISHES)) {
-      publishes = Set.of(Publish.send(Argument.UNKNOWN));
-    }
     Place outside = new Place(place.routine(), place.call().in(Scope.ASYNC));
     Changes ofStarter = beside.filter(each -> !each.scope().isAsync());
     List<Publish> forCallers = new ArrayList<>();
-    for (Publish publish : publishes) {
+    for (Publish publish : ofCall.whenDetached()) {
       pass(outside, publish.withChange(false), ofStarter).ifPresent(forCallers::add);
     }
     Changes own = beside.filter(each -> each.scope().isAsync());

@@ -164,6 +164,16 @@ class OtherThreadsTest extends MarkedSources {
         """);
   }
 
+  @Test
+  void should_report_an_event_for_the_outbox_that_follows_the_commit() throws IOException {
+    scan(
+        """
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+          public void afterCommit() { outbox.publish(sale); } // publish-after-commit
+        });
+        """);
+  }
+
   private List<DualWrite> scan(String statements) throws IOException {
     return assertMarkedLinesAreFound(
         Map.of(
