@@ -1,7 +1,9 @@
 package org.outboxconnect.operations.internal.install;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
@@ -36,12 +38,8 @@ record OneTableTarget(Target target, String schema, State state) {
       """;
 
   private static final String IS_OF_FULL_INSTALLATION =
-      """
-      SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = class.oid AND tgname = 'outbox_forward')
-        OR EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_append')
-          AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = class.oid AND attname = 'position' AND attidentity <> '')
-      FROM pg_class AS class WHERE oid = to_regclass(?)
-      """;
+      "SELECT %s FROM pg_class AS class WHERE oid = to_regclass(?)"
+          .formatted(PublishedTable.IS_OF_FULL_INSTALLATION);
 
   private static final String SLOTS_WITHOUT_PUBLICATION =
       """
@@ -65,6 +63,12 @@ record OneTableTarget(Target target, String schema, State state) {
     Outbox names = options.names(Outbox.unregistered(name.qualified)).requireUsablePublication();
     State state = stateOf(database, names);
     requireNoFullInstallation(database, names);
+    if (state != State.NO_TABLE) {
+      requireColumns(database, names);
+    }
+    if (state != State.PUBLISHED && options.publication == null) {
+      requireNoOtherSetup(database, names);
+    }
     if (state == State.NO_TABLE && !name.table.equals("outbox")) {
       throw CommandException.usage(
           "Table %s does not exist, and a new one-table setup names its table outbox"
@@ -105,6 +109,33 @@ record OneTableTarget(Target target, String schema, State state) {
             "Publication [%s] belongs to the full installation of %s"
                 .formatted(names.publication(), table),
             Target.OTHER_NAME);
+      }
+    }
+  }
+
+  private static void requireColumns(PostgresDatabase database, Outbox names) throws SQLException {
+    List<String> missing = new ArrayList<>(PublishedTable.COLUMNS);
+    missing.removeAll(
+        database.texts(
+            "SELECT attname FROM pg_attribute WHERE attrelid = ?::regclass", names.table()));
+    if (!missing.isEmpty()) {
+      throw CommandException.refused(
+          "Table %s exists, but lacks the columns %s of an outbox"
+              .formatted(names.table(), missing),
+          "choose another schema with --schema; to relay that table as it is, replace --one-table with --adopt (docs/guides/existing-tables.md)");
+    }
+  }
+
+  /** Refuses options that match only the table, or only the publication, of an existing setup. */
+  private static void requireNoOtherSetup(PostgresDatabase database, Outbox names)
+      throws SQLException {
+    for (PublishedTable other : PublishedTable.all(database)) {
+      if (other.table().equals(names.table()) || other.publication().equals(names.publication())) {
+        throw CommandException.refused(
+            "Publication [%s] already has the one-table outbox %s"
+                .formatted(other.publication(), other.table()),
+            "for that setup, give --outbox %s --name %s; for another service, choose its own --schema and --name"
+                .formatted(other.shellWord(), TerminalText.shellWord(other.publication())));
       }
     }
   }

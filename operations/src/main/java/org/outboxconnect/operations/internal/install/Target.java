@@ -172,7 +172,14 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       if (mayJoin && canJoin) {
         continue;
       }
-      if (slotExists) {
+      PublishedTable oneTable = PublishedTable.in(database, publication).orElse(null);
+      if (oneTable != null) {
+        throw CommandException.refused(
+            "Publication [%s] belongs to the one-table outbox %s"
+                .formatted(publication, oneTable.table()),
+            "to keep that setup, add --one-table --outbox %1$s; to move it to the full installation, add --adopt %1$s; otherwise %2$s"
+                .formatted(oneTable.shellWord(), OTHER_NAME));
+      } else if (slotExists) {
         throw CommandException.refused(
             "Slot [%s] exists on this server and does not belong to %s"
                 .formatted(slot, planned.table()),

@@ -98,6 +98,9 @@ public final class UninstallCommand extends Subcommand {
     Plan plan = new Plan(context);
     plan.useSchema(migrations.schema());
     if (migrations.installed() == 0) {
+      if (!inboxOnly && !adoption.isRequested()) {
+        requireNoOneTableSetup(context.database());
+      }
       plan.note("Schema %s has no %s.".formatted(migrations.schema(), migrations.name()));
     } else if (migrations.installed() < part.oldestSupported()) {
       throw CommandException.refused(
@@ -120,6 +123,19 @@ public final class UninstallCommand extends Subcommand {
                   .formatted(adoption.isRequested() ? "adoption" : migrations.name()));
     }
     return ExitCode.OK;
+  }
+
+  /** Refuses, because "Nothing to do" would suggest that no slot remains. */
+  private static void requireNoOneTableSetup(PostgresDatabase database) throws SQLException {
+    List<String> tables = PublishedTable.all(database).stream().map(PublishedTable::table).toList();
+    if (!tables.isEmpty()
+        && database.holds(
+            "SELECT true FROM pg_replication_slots WHERE database = current_database()")) {
+      throw CommandException.refused(
+          "This command removes only a full installation, and %s is a one-table setup, whose slot stays"
+              .formatted(String.join(", ", tables)),
+          "follow docs/guides/one-table.md#remove-the-setup");
+    }
   }
 
   private void planInbox(Plan plan, PostgresDatabase database, Migrations migrations)

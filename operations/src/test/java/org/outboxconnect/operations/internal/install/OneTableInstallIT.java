@@ -91,8 +91,26 @@ class OneTableInstallIT {
     shop.run("CREATE PUBLICATION " + shop.name());
     assertRefuses(shop.ctl(), "nothing shows that it belongs to public.outbox");
     shop.run("DROP PUBLICATION " + shop.name(), "CREATE TABLE outbox (id integer)");
+    assertRefuses(shop.ctl(), "lacks the columns [aggregate_type,", "--outbox=outbox", "--dry-run");
+    shop.run(
+        "ALTER TABLE outbox ADD aggregate_type text, ADD aggregate_id text, ADD event_type text, ADD payload jsonb, ADD headers jsonb");
     assertRefuses(shop.ctl(), "confirm that with --outbox public.outbox");
-    assertRefuses(shop.ctl(), "columns of an outbox", "--outbox=outbox");
+  }
+
+  @Test
+  void should_name_the_setup_when_a_later_command_omits_its_options() throws Exception {
+    Ctl ctl = shop.ctl().withoutConnect();
+    install(ctl, "--schema", "Sales").exits(0);
+    String table = "'\"Sales\".outbox'";
+
+    assertThat(install(ctl).exits(1).err()).contains("--outbox " + table);
+    assertThat(ctl.run("install", "--one-table", "--schema=Sales").exits(1).err())
+        .contains("--name " + shop.name());
+    assertThat(ctl.run("install", "--name", shop.name()).exits(1).err())
+        .contains("--one-table --outbox " + table, "--adopt " + table);
+    assertThat(ctl.run("uninstall", "--yes").exits(1).err()).contains("#remove-the-setup");
+    assertThat(install(ctl, "--outbox", "\"Sales\".outbox").exits(0).text())
+        .contains("Nothing had to be repaired");
   }
 
   @Test
