@@ -66,8 +66,8 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
-    <!-- For code that a worker or a service loads: docs/development/rationale.md#why-are-the-plugins-and-libraries-compiled-for-java-17. -->
-    <library.release>17</library.release>
+    <!-- For code that a Connect worker loads: docs/development/rationale.md#why-are-some-modules-compiled-for-java-17. -->
+    <worker.release>17</worker.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
     <outbox.root>${maven.multiModuleProjectDirectory}</outbox.root>
@@ -1075,9 +1075,8 @@
     <profile>
       <id>ci</id>
       <modules>
-        <!-- Not in the default build, which would have to download Quarkus and another Spring Boot. -->
+        <!-- Not in the default build, which would have to download Quarkus. -->
         <module>testing/frameworks/quarkus</module>
-        <module>testing/frameworks/spring-boot-oldest</module>
       </modules>
       <properties>
         <test.excludedGroups>extended,soak</test.excludedGroups>
@@ -1205,7 +1204,7 @@
                   <configuration>
                     <rules>
                       <dependencyConvergence/>
-                      <!-- A library for Java 17 must not need a dependency for a newer Java. -->
+                      <!-- A module for Java 17 must not need a dependency for a newer Java. -->
                       <enforceBytecodeVersion implementation="org.apache.maven.enforcer.rules.dependency.EnforceBytecodeVersion">
                         <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
                         <ignoredScopes>

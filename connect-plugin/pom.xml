@@ -15,7 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.connect</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
+    <maven.compiler.release>${worker.release}</maven.compiler.release>
     <!-- Older workers lack only the metrics API; see src/main/assembly/metrics-api.xml. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

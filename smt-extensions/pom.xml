@@ -15,7 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.smt</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
+    <maven.compiler.release>${worker.release}</maven.compiler.release>
     <!-- Runs on workers from this version on, so it compiles against it. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

@@ -93,7 +93,7 @@ check_maven_repository() {
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId><artifactId>service</artifactId><version>1</version>
-  <properties><maven.compiler.release>17</maven.compiler.release></properties>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <repositories><repository><id>outbox</id><url>file://${dist// /%20}/maven</url></repository></repositories>
   <dependencyManagement><dependencies><dependency>
     <groupId>org.outboxconnect</groupId><artifactId>outbox-bom</artifactId><version>$version</version>

@@ -15,7 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.relay</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
+    <maven.compiler.release>${worker.release}</maven.compiler.release>
     <!-- The plugin archives contain it, so it compiles against the same version as they do. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

@@ -15,7 +15,6 @@
   <properties>
     <module.name>org.outboxconnect.diagnosis</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
   </properties>

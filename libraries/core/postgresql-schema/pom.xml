@@ -15,7 +15,6 @@
   <properties>
     <module.name>org.outboxconnect.schema</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
     <!-- Leaves out the oldest PostgreSQL in the tests with @OldestInSoak. -->
     <test.skipRepeats>true</test.skipRepeats>
   </properties>

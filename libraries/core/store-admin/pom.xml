@@ -15,7 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.storeadmin</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
+    <maven.compiler.release>${worker.release}</maven.compiler.release>
   </properties>
 
   <dependencies>

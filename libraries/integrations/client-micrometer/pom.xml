@@ -15,7 +15,6 @@
   <properties>
     <module.name>org.outboxconnect.micrometer</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
 
   <dependencies>

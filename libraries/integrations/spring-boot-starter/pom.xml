@@ -16,7 +16,6 @@
   <properties>
     <module.name>org.outboxconnect.spring</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- The starter is compiled against Spring Boot 3.5, but must use only what 3.3 has. -->
     <kafka.version>3.9.2</kafka.version>

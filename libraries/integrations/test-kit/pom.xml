@@ -16,7 +16,6 @@
   <properties>
     <module.name>org.outboxconnect.test</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
     <containers.resources>${project.build.outputDirectory}/org/outboxconnect/test/containers</containers.resources>
   </properties>
 

@@ -15,7 +15,7 @@
   <properties>
     <module.name>org.outboxconnect.sqlstore</module.name>
     <publish.skip>false</publish.skip>
-    <maven.compiler.release>${library.release}</maven.compiler.release>
+    <maven.compiler.release>${worker.release}</maven.compiler.release>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
     <!-- The plugin archives contain it, so it compiles against the same version as they do. -->

@@ -140,16 +140,7 @@ public final class KafkaClientSettings {
     if (details == null) {
       return;
     }
-    Method getClient = ClassUtils.getMethodIfAvailable(type, getter);
-    if (getClient == null) {
-      // Before Spring Boot 3.5, the connection details have no getConsumer() or getProducer(). They
-      // contain only the bootstrap servers.
-      Method getServers = ClassUtils.getMethod(type, getter + "BootstrapServers");
-      if (ReflectionUtils.invokeMethod(getServers, details) instanceof List<?> servers) {
-        useServers(servers);
-      }
-      return;
-    }
+    Method getClient = ClassUtils.getMethod(type, getter);
     Object client = ReflectionUtils.invokeMethod(getClient, details);
     Function<String, @Nullable Object> get =
         name ->

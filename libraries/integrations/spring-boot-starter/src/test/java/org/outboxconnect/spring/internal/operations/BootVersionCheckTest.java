@@ -14,7 +14,7 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
 class BootVersionCheckTest {
 
   @ParameterizedTest
-  @ValueSource(strings = {"2.7.18", "3.0.13", "3.1.12", "3.2.12"})
+  @ValueSource(strings = {"2.7.18", "3.0.13", "3.3.13", "3.4.13"})
   void should_refuse_an_old_version_by_name(String version) {
     assertThatThrownBy(() -> BootVersionCheck.check(version))
         .hasMessageContaining("Spring Boot " + version + " is too old");
@@ -22,7 +22,7 @@ class BootVersionCheckTest {
 
   @ParameterizedTest
   @NullSource
-  @ValueSource(strings = {"3.3.0", "3.10.0", "4.0.0-M1", "4.2.0"})
+  @ValueSource(strings = {"3.5.0", "3.10.0", "4.0.0-M1", "4.2.0"})
   void should_accept_a_newer_or_unknown_version(String version) {
     assertThatCode(() -> BootVersionCheck.check(version)).doesNotThrowAnyException();
   }
