@@ -58,7 +58,6 @@
     <module>testing/benchmarks</module>
     <module>testing/compatibility</module>
     <module>testing/integration-tests</module>
-    <module>testing/frameworks/spring-boot-3</module>
     <module>testing/frameworks/spring-boot-4</module>
     <module>examples</module>
   </modules>
@@ -97,6 +96,8 @@
     <!-- 3.6 loses COPY rows on a restart and fails on Connect 4.4. -->
     <debezium.version>3.8.0.Final</debezium.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
+    <!-- The version that pgjdbc asks for. -->
+    <checker-qual.version>3.55.1</checker-qual.version>
     <!-- Binaries of io.zonky.test.postgres: the newest of each major, all of the same release day. -->
     <postgres14.version>14.25.0</postgres14.version>
     <postgres15.version>15.20.0</postgres15.version>
@@ -115,9 +116,10 @@
     <opentelemetry-javaagent.version>2.34.0</opentelemetry-javaagent.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <mongodb.version>5.17.0</mongodb.version>
-    <firestore.version>3.53.0</firestore.version>
-    <!-- The API that Connect supplies to its plugins. -->
-    <slf4j.version>1.7.36</slf4j.version>
+    <firestore.version>3.56.0</firestore.version>
+    <!-- The plugin modules set slf4j.version to the API that Connect supplies to them. -->
+    <slf4j.worker.version>1.7.36</slf4j.worker.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <commons-codec.version>1.23.0</commons-codec.version>
@@ -129,22 +131,21 @@
     <flyway.version>13.15.0</flyway.version>
     <!-- The last that is open source: 5 has a licence of its own. -->
     <liquibase.version>4.33.0</liquibase.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <!-- Also the version of the parent of testing/frameworks/spring-boot-4. -->
-    <spring-boot4.version>4.2.1</spring-boot4.version>
-    <!-- Tests of the client with the frameworks of services: the lines of Spring Boot 3.5, against which the starter is compiled. -->
-    <spring.version>6.2.19</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <!-- The oldest line that the starter supports. -->
+    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <!-- These four are the versions of spring-boot.version. -->
+    <spring.version>7.1.1</spring.version>
+    <spring-kafka.version>4.2.1</spring-kafka.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <spring-cloud-stream.version>5.1.1</spring-cloud-stream.version>
+    <!-- The last line that speaks the API of the registry in AvroRegistryIT. -->
     <apicurio.version>2.6.13.Final</apicurio.version>
-    <spring-kafka.version>3.3.16</spring-kafka.version>
-    <spring-cloud-stream.version>4.3.1</spring-cloud-stream.version>
-    <spring-data-jpa.version>3.5.13</spring-data-jpa.version>
-    <hibernate.version>6.6.59.Final</hibernate.version>
-    <!-- The line of Spring Boot 3.5. -->
-    <micrometer.version>1.15.12</micrometer.version>
     <micronaut-data.version>4.14.4</micronaut-data.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <jooq.version>3.21.10</jooq.version>
-    <spring-modulith.version>1.4.13</spring-modulith.version>
+    <spring-modulith.version>2.1.1</spring-modulith.version>
     <db-scheduler.version>16.12.0</db-scheduler.version>
     <quarkus.version>3.33.2</quarkus.version>
     <!-- Only to check our Kubernetes resources. -->
@@ -522,11 +523,6 @@
         <groupId>org.springframework.kafka</groupId>
         <artifactId>spring-kafka</artifactId>
         <version>${spring-kafka.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.springframework.data</groupId>
-        <artifactId>spring-data-jpa</artifactId>
-        <version>${spring-data-jpa.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hibernate.orm</groupId>
@@ -1086,6 +1082,9 @@
     <profile>
       <!-- Together with "ci". -->
       <id>extended</id>
+      <modules>
+        <module>testing/frameworks/spring-boot-3</module>
+      </modules>
       <properties>
         <test.excludedGroups>soak</test.excludedGroups>
       </properties>

@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.connect</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
     <!-- Older workers lack only the metrics API; see src/main/assembly/metrics-api.xml. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>
@@ -134,7 +135,7 @@
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
-      <version>3.55.1</version>
+      <version>${checker-qual.version}</version>
     </dependency>
     <!-- Content of the full archive. Only the package "fast" is compiled against it, and other modules do not inherit it. -->
     <dependency>

@@ -11,7 +11,7 @@
 
   <artifactId>outbox-example-checks</artifactId>
   <name>Outbox Connect: checks of the example</name>
-  <description>Tier "ci" compiles the standalone project in orders/ with this repository's checks, on Spring Boot 3.5. Tier "soak" also runs its tests.</description>
+  <description>Tier "ci" compiles the standalone project in orders/ with this repository's checks. Tier "soak" also runs its tests.</description>
 
   <properties>
     <maven.main.skip>true</maven.main.skip>
@@ -22,20 +22,10 @@
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <enforcer.skip>true</enforcer.skip>
     <forbiddenapis.skip>true</forbiddenapis.skip>
-    <kafka.version>3.9.2</kafka.version>
-    <slf4j.version>2.0.18</slf4j.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- Before Spring Boot 3.5, which manages Testcontainers 1. -->
-      <dependency>
-        <groupId>org.testcontainers</groupId>
-        <artifactId>testcontainers-bom</artifactId>
-        <version>${testcontainers.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
@@ -57,11 +47,11 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.springframework.kafka</groupId>
-      <artifactId>spring-kafka</artifactId>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-kafka</artifactId>
     </dependency>
 
     <dependency>

@@ -91,7 +91,7 @@
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
-      <version>3.55.1</version>
+      <version>${checker-qual.version}</version>
     </dependency>
     <!-- Only what sees the canary arrive needs it, and finds it in the folder lib beside the jar. -->
     <dependency>

@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.smt</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
     <!-- Runs on workers from this version on, so it compiles against it. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

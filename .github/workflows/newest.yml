@@ -39,7 +39,7 @@ jobs:
           -Dit.test=CdcPathIT,PollingPathIT,ParkingIT,HealingIT,SpillIT,RecordBytesIT,ResumeIT,ServerFaultsIT,ParkingFaultsIT,PollingFaultsIT,ExactlyOnceKillsIT
       - name: Test the traces under the agent
         run: >-
-          mvn -B -ntp verify -Pci,extended -pl testing/integration-tests,testing/frameworks/spring-boot-3 -am -Dtest=none
+          mvn -B -ntp verify -Pci,extended -pl testing/integration-tests,testing/frameworks/spring-boot-4 -am -Dtest=none
           -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test=AgentIT,SpringAgentIT
       - if: failure()
         uses: actions/upload-artifact@v4

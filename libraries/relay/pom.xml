@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.relay</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
     <!-- The plugin archives contain it, so it compiles against the same version as they do. -->
     <kafka.version>${kafka.floor.version}</kafka.version>
   </properties>

@@ -14,6 +14,12 @@
 
   <dependencyManagement>
     <dependencies>
+      <!-- Our starter names the oldest version that it supports. -->
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-starter-jdbc</artifactId>
+        <version>${spring-boot.version}</version>
+      </dependency>
       <!-- Spring Kafka and spring-context name different versions. -->
       <dependency>
         <groupId>io.micrometer</groupId>
@@ -78,7 +84,7 @@
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
-      <version>3.55.1</version>
+      <version>${checker-qual.version}</version>
       <scope>provided</scope>
     </dependency>
     <!-- What the microbenchmark loads as classes; everywhere else plugins come from the archive. -->

@@ -15,6 +15,11 @@
   <properties>
     <test.forks>1</test.forks>
     <japicmp.version>1.1.0</japicmp.version>
+    <!-- The starters of the earlier releases were built against Spring Boot 3.5. -->
+    <spring-boot.version>${spring-boot3.version}</spring-boot.version>
+    <spring.version>6.2.19</spring.version>
+    <spring-kafka.version>3.3.16</spring-kafka.version>
+    <micrometer.version>1.15.12</micrometer.version>
   </properties>
 
   <dependencies>

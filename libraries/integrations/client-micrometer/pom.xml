@@ -15,6 +15,8 @@
   <properties>
     <module.name>org.outboxconnect.micrometer</module.name>
     <publish.skip>false</publish.skip>
+    <!-- The line of Spring Boot 3.5. With a newer one, the compiler chooses overloads that this line lacks. -->
+    <micrometer.version>1.15.12</micrometer.version>
   </properties>
 
   <dependencies>

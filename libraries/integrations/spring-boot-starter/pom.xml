@@ -11,17 +11,12 @@
 
   <artifactId>outbox-spring-boot-starter</artifactId>
   <name>Outbox Connect: Spring Boot starter</name>
-  <description>One jar for Spring Boot 3.3 to 4. Its integration tests are in testing/frameworks/spring-boot-3.</description>
+  <description>One jar for Spring Boot 3.5 and 4. Its integration tests are in testing/frameworks/spring-boot-4.</description>
 
   <properties>
     <module.name>org.outboxconnect.spring</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.parameters>true</maven.compiler.parameters>
-    <!-- The starter is compiled against Spring Boot 3.5, but must use only what 3.3 has. -->
-    <kafka.version>3.9.2</kafka.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <!-- The line that works with the Jackson annotations of Spring Boot 3.5. -->
-    <jackson3.version>3.1.10</jackson3.version>
   </properties>
 
   <dependencyManagement>
@@ -70,9 +65,11 @@
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-client-micrometer</artifactId>
     </dependency>
+    <!-- It contains no classes. Gradle takes the highest version, so a newer one would move a service off Spring Boot 3.5. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
+      <version>${spring-boot3.version}</version>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
@@ -86,8 +83,37 @@
     <!-- Used if the application has them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
+      <artifactId>spring-boot-jdbc</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-r2dbc</artifactId>
+      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- The health classes of Spring Boot 3, whose package differs. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>${spring-boot3.version}</version>
+      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
@@ -164,23 +190,9 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- The Spring Boot 4 counterparts, whose packages do not clash with those of Spring Boot 3. -->
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot4.version}</version>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>${jackson3.version}</version>
       <optional>true</optional>
     </dependency>
 
@@ -192,6 +204,16 @@
     <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-kafka</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-data-mongodb</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -242,10 +264,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- An application cannot start with these: one lacks its dependencies, and one is from Boot 4. -->
+          <!-- An application cannot start with these: one lacks its dependencies, and one is from Boot 3. -->
           <classpathDependencyExcludes>
             <exclude>org.springframework.cloud:spring-cloud-stream-binder-kafka</exclude>
-            <exclude>org.springframework.boot:spring-boot-health</exclude>
+            <exclude>org.springframework.boot:spring-boot-actuator</exclude>
           </classpathDependencyExcludes>
         </configuration>
       </plugin>

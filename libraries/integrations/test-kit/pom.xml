@@ -11,7 +11,7 @@
 
   <artifactId>outbox-test</artifactId>
   <name>Outbox Connect: test kit</name>
-  <description>Tests for services that write or handle events. The tests of its Spring part are in testing/frameworks/spring-boot-3.</description>
+  <description>Tests for services that write or handle events. The tests of its Spring part are in testing/frameworks/spring-boot-4.</description>
 
   <properties>
     <module.name>org.outboxconnect.test</module.name>
@@ -49,7 +49,7 @@
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
-      <version>3.55.1</version>
+      <version>${checker-qual.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.document</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
     <!-- A plugin archive contains it, so it compiles against the same version as the plugin. -->

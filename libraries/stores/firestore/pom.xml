@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.firestore</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
   </properties>
 
   <dependencies>

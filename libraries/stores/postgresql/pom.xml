@@ -16,6 +16,7 @@
     <module.name>org.outboxconnect.postgresql</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <slf4j.version>${slf4j.worker.version}</slf4j.version>
     <!-- All its packages are internal. -->
     <javadoc.excluded>none</javadoc.excluded>
     <!-- The plugin archives contain it, so it compiles against the same version as they do. -->
@@ -44,7 +45,7 @@
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
-      <version>3.55.1</version>
+      <version>${checker-qual.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -16,7 +16,6 @@
     <!-- Not in the default build: "./bench.sh" compiles it when it needs it. Spring Boot chooses the dependencies. -->
     <enforcer.skip>true</enforcer.skip>
     <modulith.version>2.1.1</modulith.version>
-    <slf4j.version>2.0.20</slf4j.version>
   </properties>
 
   <dependencyManagement>
@@ -24,7 +23,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot4.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

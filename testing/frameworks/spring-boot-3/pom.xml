@@ -11,14 +11,12 @@
 
   <artifactId>outbox-spring-boot-3-tests</artifactId>
   <name>Outbox Connect: starter tests on Spring Boot 3</name>
-  <description>The starter's integration tests. testing/frameworks/spring-boot-4 runs the same sources.</description>
+  <description>Compiles and runs the sources of testing/frameworks/spring-boot-4 on Spring Boot 3.5, in tier "extended".</description>
 
   <properties>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- One JVM, so that all tests share one PostgreSQL server and one broker. -->
     <test.forks>1</test.forks>
-    <!-- Skips the tests with @SoakOnBoot3. -->
-    <test.skipRepeats>true</test.skipRepeats>
     <!-- Spring Boot chooses the dependencies here. -->
     <enforcer.skip>true</enforcer.skip>
 
@@ -30,8 +28,15 @@
     <hibernate.version>6.6.53.Final</hibernate.version>
     <kafka.version>3.9.2</kafka.version>
     <liquibase.version>4.31.1</liquibase.version>
+    <micrometer.version>1.15.12</micrometer.version>
     <pgjdbc.version>42.7.11</pgjdbc.version>
     <slf4j.version>2.0.18</slf4j.version>
+    <spring.version>6.2.19</spring.version>
+    <spring-kafka.version>3.3.16</spring-kafka.version>
+
+    <!-- The lines for Spring Boot 3.5. -->
+    <spring-cloud-stream.version>4.3.1</spring-cloud-stream.version>
+    <spring-modulith.version>1.4.13</spring-modulith.version>
   </properties>
 
   <dependencyManagement>
@@ -39,7 +44,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot.version}</version>
+        <version>${spring-boot3.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -138,12 +143,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>io.apicurio</groupId>
-      <artifactId>apicurio-registry-serdes-avro-serde</artifactId>
-      <version>${apicurio.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-stream-binder-kafka</artifactId>
       <version>${spring-cloud-stream.version}</version>
@@ -157,11 +156,6 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-r2dbc</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-test-autoconfigure</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -205,7 +199,19 @@
   </dependencies>
 
   <build>
+    <testSourceDirectory>../spring-boot-4/src/test/java</testSourceDirectory>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <testExcludes>
+            <testExclude>**/AvroRegistryIT.java</testExclude>
+            <testExclude>**/DataJpaSliceIT.java</testExclude>
+            <testExclude>**/SpringAgentIT.java</testExclude>
+          </testExcludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -218,90 +224,11 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <outbox.test.springBoot>${spring-boot.version}</outbox.test.springBoot>
-            <outbox.test.skipRepeats>${test.skipRepeats}</outbox.test.skipRepeats>
-            <outbox.otel.folder>${project.build.directory}/opentelemetry</outbox.otel.folder>
-            <outbox.otel.agent>${project.build.directory}/opentelemetry/opentelemetry-javaagent.jar</outbox.otel.agent>
+            <outbox.test.springBoot>${spring-boot3.version}</outbox.test.springBoot>
+            <outbox.test.repeatsGate>true</outbox.test.repeatsGate>
           </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Only tier "ci" downloads the schema registry of AvroRegistryIT. -->
-      <id>ci</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>schema-registry</id>
-                <goals>
-                  <goal>unpack</goal>
-                </goals>
-                <phase>pre-integration-test</phase>
-                <configuration>
-                  <outputDirectory>${project.build.directory}/registry</outputDirectory>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>io.apicurio</groupId>
-                      <artifactId>apicurio-registry-app</artifactId>
-                      <version>2.3.1.Final</version>
-                      <type>tar.gz</type>
-                      <classifier>all</classifier>
-                    </artifactItem>
-                  </artifactItems>
-                </configuration>
-              </execution>
-              <execution>
-                <!-- For SpringAgentIT: the agent, an older one, and the API that Spring Boot 3.5 manages. -->
-                <id>opentelemetry</id>
-                <goals>
-                  <goal>copy</goal>
-                </goals>
-                <phase>pre-integration-test</phase>
-                <configuration>
-                  <outputDirectory>${project.build.directory}/opentelemetry</outputDirectory>
-                  <stripVersion>true</stripVersion>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>io.opentelemetry.javaagent</groupId>
-                      <artifactId>opentelemetry-javaagent</artifactId>
-                      <version>${opentelemetry-javaagent.version}</version>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>io.opentelemetry.javaagent</groupId>
-                      <artifactId>opentelemetry-javaagent</artifactId>
-                      <version>2.5.0</version>
-                      <outputDirectory>${project.build.directory}/opentelemetry/older</outputDirectory>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>io.opentelemetry</groupId>
-                      <artifactId>opentelemetry-api</artifactId>
-                      <version>1.49.0</version>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>io.opentelemetry</groupId>
-                      <artifactId>opentelemetry-context</artifactId>
-                      <version>1.49.0</version>
-                    </artifactItem>
-                  </artifactItems>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <id>soak</id>
-      <properties>
-        <test.groups>soak,repeat</test.groups>
-        <test.skipRepeats>false</test.skipRepeats>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -2,32 +2,41 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- Not our parent, which would override the versions that Spring Boot manages. -->
   <parent>
-    <groupId>org.springframework.boot</groupId>
-    <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.1</version>
-    <relativePath/>
+    <groupId>org.outboxconnect</groupId>
+    <artifactId>outbox-parent</artifactId>
+    <version>${revision}</version>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
-  <groupId>org.outboxconnect</groupId>
   <artifactId>outbox-spring-boot-4-tests</artifactId>
-  <version>${revision}</version>
   <name>Outbox Connect: starter tests on Spring Boot 4</name>
-  <description>Compiles and runs the sources of testing/frameworks/spring-boot-3 on Spring Boot 4.</description>
+  <description>The starter's integration tests. They cannot be in its module, which is compiled against the health classes of Spring Boot 3, and on which the test kit depends. testing/frameworks/spring-boot-3 runs the same sources.</description>
 
   <properties>
-    <java.version>25</java.version>
-    <!-- There is no jar to install. -->
-    <maven.install.skip>true</maven.install.skip>
-    <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- Only tier "ci" runs the tests on Spring Boot 4, so other builds do not even compile them. -->
-    <maven.test.skip>true</maven.test.skip>
-    <test.excludedGroups>extended,soak</test.excludedGroups>
-    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <skipTests>false</skipTests>
-    <skipITs>${skipTests}</skipITs>
+    <maven.compiler.parameters>true</maven.compiler.parameters>
+    <!-- One JVM, so that all tests share one PostgreSQL server and one broker. -->
+    <test.forks>1</test.forks>
+    <!-- Spring Boot chooses the dependencies here. -->
+    <enforcer.skip>true</enforcer.skip>
+
+    <!-- The parent manages these directly, which overrides an imported BOM. Keep them equal to Spring Boot's. -->
+    <flyway.version>12.11.0</flyway.version>
+    <jackson.version>2.21.9</jackson.version>
+    <liquibase.version>5.0.5</liquibase.version>
   </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>${spring-boot.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -47,19 +56,16 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-spring-boot-starter</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test-support</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -71,7 +77,6 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-embedded-stack</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -132,7 +137,7 @@
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-stream-binder-kafka</artifactId>
-      <version>5.1.1</version>
+      <version>${spring-cloud-stream.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -167,6 +172,17 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-data-jpa-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.apicurio</groupId>
+      <artifactId>apicurio-registry-serdes-avro-serde</artifactId>
+      <version>${apicurio.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -184,7 +200,7 @@
     <dependency>
       <groupId>org.springframework.modulith</groupId>
       <artifactId>spring-modulith-events-api</artifactId>
-      <version>2.1.1</version>
+      <version>${spring-modulith.version}</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -196,22 +212,7 @@
   </dependencies>
 
   <build>
-    <testSourceDirectory>../spring-boot-3/src/test/java</testSourceDirectory>
-    <testResources>
-      <testResource>
-        <directory>../spring-boot-3/src/test/resources</directory>
-      </testResource>
-    </testResources>
     <plugins>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <testExcludes>
-            <testExclude>**/AvroRegistryIT.java</testExclude>
-            <testExclude>**/DataJpaSliceIT.java</testExclude>
-          </testExcludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -223,12 +224,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <excludedGroups>${test.excludedGroups}</excludedGroups>
-          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           <systemPropertyVariables>
-            <outbox.root>${maven.multiModuleProjectDirectory}</outbox.root>
-            <outbox.stack.fsync>off</outbox.stack.fsync>
-            <outbox.test.springBoot>${project.parent.version}</outbox.test.springBoot>
+            <outbox.test.springBoot>${spring-boot.version}</outbox.test.springBoot>
+            <outbox.otel.folder>${project.build.directory}/opentelemetry</outbox.otel.folder>
+            <outbox.otel.agent>${project.build.directory}/opentelemetry/opentelemetry-javaagent.jar</outbox.otel.agent>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -237,21 +236,71 @@
 
   <profiles>
     <profile>
+      <!-- Only tier "ci" downloads the schema registry of AvroRegistryIT. -->
       <id>ci</id>
-      <activation>
-        <property>
-          <name>test.excludedGroups</name>
-        </property>
-      </activation>
-      <properties>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>extended</id>
-      <properties>
-        <test.excludedGroups>soak</test.excludedGroups>
-      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>schema-registry</id>
+                <goals>
+                  <goal>unpack</goal>
+                </goals>
+                <phase>pre-integration-test</phase>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/registry</outputDirectory>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>io.apicurio</groupId>
+                      <artifactId>apicurio-registry-app</artifactId>
+                      <version>2.3.1.Final</version>
+                      <type>tar.gz</type>
+                      <classifier>all</classifier>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- For SpringAgentIT: the agent, an older one, and the API that Spring Boot 3.5 manages. -->
+                <id>opentelemetry</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>pre-integration-test</phase>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/opentelemetry</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>io.opentelemetry.javaagent</groupId>
+                      <artifactId>opentelemetry-javaagent</artifactId>
+                      <version>${opentelemetry-javaagent.version}</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.opentelemetry.javaagent</groupId>
+                      <artifactId>opentelemetry-javaagent</artifactId>
+                      <version>2.5.0</version>
+                      <outputDirectory>${project.build.directory}/opentelemetry/older</outputDirectory>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.opentelemetry</groupId>
+                      <artifactId>opentelemetry-api</artifactId>
+                      <version>1.49.0</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.opentelemetry</groupId>
+                      <artifactId>opentelemetry-context</artifactId>
+                      <version>1.49.0</version>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -12,7 +12,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
-import org.springframework.kafka.support.DefaultKafkaHeaderMapper;
+import org.springframework.kafka.support.SimpleKafkaHeaderMapper;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.support.MessageBuilder;
@@ -38,7 +38,7 @@ class SpringHeadersTest {
 
   @Test
   void should_give_the_event_id_as_a_string_when_the_header_is_mapped_raw() {
-    DefaultKafkaHeaderMapper mapper = new DefaultKafkaHeaderMapper();
+    SimpleKafkaHeaderMapper mapper = new SimpleKafkaHeaderMapper();
     mapper.addRawMappedHeader("eventId", true);
     converter.setHeaderMapper(mapper);
 

@@ -17,6 +17,9 @@ enum Tier {
 
   static final String PROPERTY = "outbox.tier";
 
+  /** Set by a module that repeats another's tests, so that they are all in the extended tier. */
+  private static final String REPEATS_GATE = "outbox.test.repeatsGate";
+
   /** The tier of this JVM. {@link SuiteRecorder} passes the property on to the workers. */
   static Tier current() {
     return valueOf(System.getProperty(PROPERTY, "gate").toUpperCase(Locale.ROOT));
@@ -26,6 +29,9 @@ enum Tier {
     Set<String> tags = test.getTags().stream().map(TestTag::getName).collect(Collectors.toSet());
     if (tags.contains("soak")) {
       return false;
+    }
+    if (Boolean.getBoolean(REPEATS_GATE)) {
+      return this == EXTENDED;
     }
     boolean isInGate = tags.contains("ci") && !tags.contains("extended");
     return isInGate == (this == GATE);

@@ -167,6 +167,6 @@ public final class SchemaMigrator {
   }
 
   private static void requireMigrations(SchemaScripts scripts) {
-    SchemaPart unused = SchemaPart.of(scripts);
+    SchemaPart _ = SchemaPart.of(scripts);
   }
 }

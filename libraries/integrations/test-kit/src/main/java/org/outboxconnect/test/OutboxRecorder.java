@@ -160,7 +160,7 @@ public final class OutboxRecorder implements AutoCloseable {
 
   /** Discards the events that have been committed so far, such as those of a test's set-up. */
   public synchronized void clear() {
-    var unused = eventsSoFar();
+    var _ = eventsSoFar();
     recorded.clear();
   }
 

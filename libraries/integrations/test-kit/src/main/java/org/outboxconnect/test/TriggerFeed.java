@@ -99,6 +99,6 @@ final class TriggerFeed implements EventFeed {
   @Override
   public void close() throws SQLException {
     session.execute("UNLISTEN " + channel);
-    var unused = received();
+    var _ = received();
   }
 }

@@ -84,7 +84,7 @@ final class Writers {
       writers.add(
           threads.submit(() -> {
             while (!done.await(10, TimeUnit.MILLISECONDS)) {
-              var unused = hurried.tryAcquire(30_000 / burst, TimeUnit.MILLISECONDS);
+              var _ = hurried.tryAcquire(30_000 / burst, TimeUnit.MILLISECONDS);
               write(json("aggregate-" + random.nextInt(40), "{}"));
             }
             return null;

@@ -62,7 +62,7 @@ public enum SpringInternals {
 
   /** Throws an exception that names this member if the member does not exist. */
   public void verify() {
-    var unused = resolved();
+    var _ = resolved();
   }
 
   /** Reads this field of the target, or calls this method on the target. */

@@ -60,7 +60,7 @@ public final class InMemoryOutbox implements Outbox {
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");
     }
     List<OutboxEvent> batch = converter.of(published);
-    var unused = converter.writer().commands(batch); // called only to validate the events
+    var _ = converter.writer().commands(batch); // called only to validate the events
     List<CommittedEvent> added = batch.stream().map(this::stored).toList();
     events.addAll(added);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {

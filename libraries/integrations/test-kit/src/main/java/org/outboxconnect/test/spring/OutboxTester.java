@@ -155,7 +155,7 @@ public final class OutboxTester {
   private void deliver(Listeners.Consumer consumer, InboxMessage message) throws Exception {
     MessageContext context = consumer.context();
     if (consumer.filter().test(message)) {
-      try (AutoCloseable unused = context == null ? null : context.open(message)) {
+      try (AutoCloseable _ = context == null ? null : context.open(message)) {
         apply(consumer, message);
       }
     }
@@ -166,7 +166,7 @@ public final class OutboxTester {
     String schema = properties.getInbox().getSchema();
     Inbox named = Inbox.forConsumer(consumer.name());
     Inbox inbox = schema == null ? named : named.inSchema(schema);
-    var unused =
+    var _ =
         beans
             .getBean(BeanNames.of("inboxTransactionRunner", beans), TransactionRunner.class)
             .run(transaction ->

@@ -147,7 +147,7 @@ public final class ServerPoller implements AutoCloseable {
     }
     try {
       return withinDeadline(
-          current, unused -> current.ask(open -> ServerProbes.emit(open, prefix, text)));
+          current, _ -> current.ask(open -> ServerProbes.emit(open, prefix, text)));
     } finally {
       dropIfClosed();
     }

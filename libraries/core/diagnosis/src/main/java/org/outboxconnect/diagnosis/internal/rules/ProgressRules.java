@@ -57,7 +57,7 @@ final class ProgressRules {
    */
   static Optional<Judgement> creating(Situation now) {
     return OldestTransaction.of(now.server().around())
-        .filter(unused ->
+        .filter(_ ->
             now.isLogical()
                 && now.slot().holds().confirmed() == null
                 && reached(now.history().confirmedFlat(), now.limits().confirmFlat()))

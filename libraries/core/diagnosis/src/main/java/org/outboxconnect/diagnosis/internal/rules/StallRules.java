@@ -111,7 +111,7 @@ final class StallRules {
                 .formatted(
                     now.reader(),
                     now.connector()
-                        .filter(unused -> contradicted)
+                        .filter(_ -> contradicted)
                         .map(StallRules::contradiction)
                         .orElse("")))
         .doing(

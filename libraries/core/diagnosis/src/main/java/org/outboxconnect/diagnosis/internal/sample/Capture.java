@@ -93,7 +93,7 @@ public record Capture(Map<String, String> settings, boolean startsAtSlot) {
   private Optional<String> where(String key, Predicate<String> excludes) {
     String value = settings.getOrDefault(key, "").strip();
     return Optional.of(key)
-        .filter(unused ->
-            !value.isEmpty() && !ConnectorModel.isReference(value) && excludes.test(value));
+        .filter(
+            _ -> !value.isEmpty() && !ConnectorModel.isReference(value) && excludes.test(value));
   }
 }

@@ -52,16 +52,13 @@ final class EventIdOwners {
 
     /** Returns the same text for any two keys that were deserialized from the same bytes. */
     private static String textOf(@Nullable Object key) {
-      if (key == null) {
-        return "none";
-      } else if (key instanceof byte[] bytes) {
-        return "bytes " + HexFormat.of().formatHex(bytes);
-      } else if (key instanceof ByteBuffer buffer) {
-        return "buffer " + buffer.hashCode();
-      } else if (key instanceof CharSequence) {
-        return "text " + key;
-      }
-      return "object " + IDENTITY_HASH.matcher(key.toString()).replaceAll("");
+      return switch (key) {
+        case null -> "none";
+        case byte[] bytes -> "bytes " + HexFormat.of().formatHex(bytes);
+        case ByteBuffer buffer -> "buffer " + buffer.hashCode();
+        case CharSequence text -> "text " + text;
+        default -> "object " + IDENTITY_HASH.matcher(key.toString()).replaceAll("");
+      };
     }
 
     /** A missing type matches any type, because not every relay sends the event's type. */
@@ -84,7 +81,7 @@ final class EventIdOwners {
   }
 
   private synchronized void add(UUID id, Owner owner) {
-    owners.computeIfAbsent(id, unused -> new ArrayList<>(1)).add(owner);
+    owners.computeIfAbsent(id, _ -> new ArrayList<>(1)).add(owner);
     if (owners.size() > IdOwners.CAPACITY) {
       owners.remove(owners.keySet().iterator().next());
     }
@@ -144,7 +141,7 @@ final class EventIdOwners {
       if (!marks.isEmpty()) {
         TransactionTemplate separate = new TransactionTemplate(manager);
         separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-        separate.executeWithoutResult(unused -> inbox.record(marks));
+        separate.executeWithoutResult(_ -> inbox.record(marks));
       }
     }
   }

@@ -124,7 +124,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
-            unused ->
+            _ ->
                 register(
                     new Listener(methods, Objects.toString(attributes.get(POST_PROCESSOR), ""))));
     Map<String, Object> enhanced = new HashMap<>(attributes);

@@ -138,9 +138,10 @@ final class ListenerAdapters {
           throw e;
         }
         ConsumerRecord<?, ?> failed = delivery.recordOf(partial);
+        String message = String.valueOf(e.getMessage());
         if (failed == null) {
           // The exception names no record of this batch, so the whole batch counts as failed.
-          throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
+          throw new ListenerExecutionFailedException(message, partial.getCause());
         }
         // The failure has rolled back the transaction of the whole batch, including the changes for
         // the records before the failed record. The container's error handler will nevertheless
@@ -148,7 +149,7 @@ final class ListenerAdapters {
         // listener again for the earlier records, so that they are not lost.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
-            e.getMessage(),
+            message,
             new BatchListenerFailedException(
                 "The listener has failed", partial.getCause(), failed));
       }

@@ -93,7 +93,7 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
     }
     found.forEach((method, annotation) ->
         byConsumer
-            .computeIfAbsent(resolve(annotation.consumer()), unused -> new ArrayList<>())
+            .computeIfAbsent(resolve(annotation.consumer()), _ -> new ArrayList<>())
             .add(
                 new ListenerMethod(
                     context.getBean(beanName),

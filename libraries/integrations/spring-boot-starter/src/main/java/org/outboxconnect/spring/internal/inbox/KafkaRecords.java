@@ -16,6 +16,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.springframework.beans.BeanUtils;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 import org.springframework.util.ClassUtils;
 
@@ -83,8 +84,8 @@ public final class KafkaRecords {
   private static void requireDeserialized(ConsumerRecord<?, ?> record, InboxMessage message) {
     for (String header :
         List.of(
-            SerializationUtils.KEY_DESERIALIZER_EXCEPTION_HEADER,
-            SerializationUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER)) {
+            KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER,
+            KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER)) {
       if (record.headers().lastHeader(header) != null) {
         throw new DeserializationFailure(
             "Cannot deserialize event [%s]".formatted(message.id()),

@@ -125,8 +125,7 @@ final class ListenerMethod {
                 .formatted(parameter.getParameterizedType().getTypeName()));
       } else {
         event = parameterClass;
-        Reader reader =
-            event == byte[].class ? (message, unused) -> message.bytes() : readers.get();
+        Reader reader = event == byte[].class ? (message, _) -> message.bytes() : readers.get();
         arguments.add(message -> read(reader, message, requireNonNull(routes.classOf(message))));
       }
     }

@@ -197,7 +197,7 @@ final class SpringTransactionRunner implements TransactionRunner {
               .formatted(current().manager.getClass().getName()));
     }
     if (DataSources.router(source).isPresent()) {
-      StatementHook.install(current().manager, source, unused -> guard.beforeStatement(), false);
+      StatementHook.install(current().manager, source, _ -> guard.beforeStatement(), false);
     }
     Connection connection = DataSourceUtils.getConnection(source);
     try {

@@ -52,7 +52,7 @@ record Subscription(
     Map<String, Object> settings = new HashMap<>(kafka);
     for (String key :
         List.of(ConsumerConfig.CLIENT_ID_CONFIG, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG)) {
-      settings.computeIfPresent(key, (unused, id) -> id + "-" + name + "-" + client);
+      settings.computeIfPresent(key, (_, id) -> id + "-" + name + "-" + client);
     }
     return settings;
   }

@@ -12,7 +12,7 @@ import org.outboxconnect.client.OutboxWriter;
  */
 final class DeferredSends {
   private @Nullable DeferredEvents events;
-  private Consumer<DeferredEvents> write = unused -> {};
+  private Consumer<DeferredEvents> write = _ -> {};
   private boolean isPastFlush;
   private @Nullable RuntimeException failure;
 

@@ -184,8 +184,8 @@ final class GuardedConnection {
       if (method.getName().equals("equals")) {
         return proxy == requireNonNull(arguments)[0];
       }
-      Supplier<@Nullable Object> call =
-          () -> ReflectionUtils.invokeMethod(method, target, arguments);
+      Object[] given = arguments == null ? new Object[0] : arguments;
+      Supplier<@Nullable Object> call = () -> ReflectionUtils.invokeMethod(method, target, given);
       if (target instanceof Connection) {
         return onConnection(method, call);
       }

@@ -53,7 +53,7 @@ public final class SpringDataMongoInbox implements TransactionInbox {
 
   @Override
   public List<InboxOutcome> record(List<UUID> ids) {
-    var unused = TransactionTracker.of(databases).orElseThrow(JdbcInbox::otherTransaction);
+    var _ = TransactionTracker.of(databases).orElseThrow(JdbcInbox::otherTransaction);
     try {
       return current().recordAll(SpringDataMongoOutbox.session(databases), ids);
     } catch (MongoException e) {

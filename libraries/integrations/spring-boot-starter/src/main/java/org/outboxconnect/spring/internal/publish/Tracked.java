@@ -128,7 +128,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void guardRoute(DataSource lazy) {
     RouteGuard first = new RouteGuard(DataSources.router(lazy).orElseThrow());
     route = first;
-    StatementHook.install(manager, lazy, unused -> first.beforeStatement(), false);
+    StatementHook.install(manager, lazy, _ -> first.beforeStatement(), false);
   }
 
   boolean owns(@Nullable Object resource) {

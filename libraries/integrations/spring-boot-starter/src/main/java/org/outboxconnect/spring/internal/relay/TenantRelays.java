@@ -83,7 +83,7 @@ final class TenantRelays {
   }
 
   void start() {
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(
             Daemons.repeatable(this::refresh), 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
   }

@@ -108,7 +108,7 @@ class IdempotentFaultsIT {
       client.getDatabase("shop").createCollection("effect");
       exercise(
           "mongodb",
-          "spring.data.mongodb.uri=" + server.url("shop"),
+          "spring.mongodb.uri=" + server.url("shop"),
           "outbox.relay.url=" + server.url("shop"));
 
       MongoInbox inbox = MongoInbox.of(client, "shop", "unacknowledged", Duration.ofDays(30));

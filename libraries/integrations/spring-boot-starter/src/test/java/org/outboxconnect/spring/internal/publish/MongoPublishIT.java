@@ -12,9 +12,9 @@ import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.stack.document.MongoServer;
 import org.outboxconnect.testing.RequiredTool;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.data.mongo.MongoDataAutoConfiguration;
-import org.springframework.boot.autoconfigure.mongo.MongoAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -32,7 +32,7 @@ class MongoPublishIT {
   // Not all: this module lacks the dependencies of other auto-configurations.
   @ImportAutoConfiguration({
     MongoAutoConfiguration.class,
-    MongoDataAutoConfiguration.class,
+    DataMongoAutoConfiguration.class,
     MongoPublishAutoConfiguration.class,
     PublishAutoConfiguration.class
   })
@@ -48,7 +48,7 @@ class MongoPublishIT {
     try (MongoServer server = MongoServer.start(1);
         ConfigurableApplicationContext app =
             new SpringApplicationBuilder(App.class)
-                .properties("spring.data.mongodb.uri=" + server.url("shop"))
+                .properties("spring.mongodb.uri=" + server.url("shop"))
                 .run()) {
       Outbox outbox = app.getBean(Outbox.class);
       MongoTemplate mongo = app.getBean(MongoTemplate.class);
