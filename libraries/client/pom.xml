@@ -16,6 +16,8 @@
     <module.name>org.outboxconnect.client</module.name>
     <publish.skip>false</publish.skip>
     <maven.compiler.release>${worker.release}</maven.compiler.release>
+    <!-- The tutorial's programs are compact source files, which have no package. -->
+    <errorprone.options>-Xep:InlineFormatString:OFF -Xep:DefaultPackage:OFF</errorprone.options>
   </properties>
 
   <dependencies>
@@ -150,7 +152,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The compiler warns without these annotations. -->
+      <!-- The compiler warns without these annotations. They have the version of the client. -->
       <groupId>io.vertx</groupId>
       <artifactId>vertx-codegen</artifactId>
       <version>5.2.3</version>
