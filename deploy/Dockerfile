@@ -6,7 +6,7 @@
 ARG KAFKA_IMAGE=apache/kafka:4.4.0
 ARG JRE_IMAGE=eclipse-temurin:25-jre
 # It must have the operator's version, and the Kafka version of the KafkaConnect's spec.version.
-ARG STRIMZI_IMAGE=quay.io/strimzi/kafka:1.2.0-kafka-4.3.1
+ARG STRIMZI_IMAGE=quay.io/strimzi/kafka:1.4.0-kafka-4.4.0
 
 # Files only: Strimzi's spec.plugins mounts this image as a volume, which Kubernetes enables by default from 1.35 on.
 FROM scratch AS plugin
@@ -16,9 +16,10 @@ ADD outbox-connect-[0-9]*.tar.gz /
 FROM ${JRE_IMAGE} AS unpacked
 ADD outbox-connect-tools-*.tar.gz /unpacked/
 COPY deploy/connect.properties deploy/http-ok /
+COPY deploy/jvm /jvm/
 RUN mv /unpacked/outbox-connect-tools-* /tools \
   && cat /connect.properties /tools/connector-configs/worker.properties > /connect-distributed.properties \
-  && chmod 644 /connect-distributed.properties \
+  && chmod 644 /connect-distributed.properties /jvm/* \
   && chmod 755 /http-ok
 
 # The example service, examples/orders.
@@ -35,6 +36,10 @@ CMD ["java", "-jar", "/opt/orders.jar"]
 FROM ${JRE_IMAGE} AS tools
 COPY --from=unpacked /http-ok /usr/local/bin/
 COPY --from=unpacked /tools /opt/outbox-connect
+# Trains outboxctl's AOT cache. It gets no machine code, which could crash on another CPU than the builder's.
+RUN JAVA_OPTS='-XX:AOTCacheOutput=/opt/outbox-connect/lib/outboxctl.aot -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching' \
+  /opt/outbox-connect/bin/outboxctl config check /opt/outbox-connect/connector-configs/outbox-cdc.json
+COPY --from=unpacked /jvm/* /opt/outbox-connect/lib/
 # A new volume for the history takes its owner from this folder.
 RUN mkdir -p /var/lib/outbox-monitor && chown 65534:65534 /var/lib/outbox-monitor
 ENV PATH=/opt/outbox-connect/bin:$PATH OUTBOX_MONITOR_LISTEN=0.0.0.0:9188

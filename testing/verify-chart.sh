@@ -227,6 +227,7 @@ for jar in "$BUILD"/{operations/target/outboxctl,replication-slot-monitor/target
   cp "$root/scripts/packaging/tools/src/launcher.sh" "$work/bin/$(basename "$jar" .jar)"
 done
 chmod +x "$work"/bin/*
+cp "$root/deploy/jvm/replication-slot-monitor.options" "$work/lib" # as in the image
 export JAVA_OPTS=-XX:TieredStopAtLevel=1
 read -r pg_port standby_port etcd_port peer_port api_port monitor_port < <(python3 -c '
 import socket

@@ -2,7 +2,7 @@
 # Runs lib/NAME.jar, where NAME is the name of this file in bin/.
 #
 #   JAVA_HOME   Java 25 or newer (default: the java on the PATH)
-#   JAVA_OPTS   JVM options, separated by spaces
+#   JAVA_OPTS   JVM options, separated by spaces. They follow those in lib/NAME.options, which the tools' image has.
 
 # Sets "resolved" to the file behind any symbolic links.
 resolve() {
@@ -49,7 +49,12 @@ esac
 # This command ends before the optimizing compiler pays off, and is often run beside a busy relay.
 [ "${1:-}" != status ] || JAVA_OPTS="-XX:TieredStopAtLevel=1 ${JAVA_OPTS:-}"
 
-# The first option silences the JVM's warning about Protobuf, which Firestore's client uses.
+set -- -jar "$jar" "$@"
 set -f # JAVA_OPTS is split into words, but * stays as it is.
 # shellcheck disable=SC2086
-exec "$java" --sun-misc-unsafe-memory-access=allow ${JAVA_OPTS:-} -jar "$jar" "$@"
+set -- ${JAVA_OPTS:-} "$@"
+options=${jar%.jar}.options
+[ ! -r "$options" ] || set -- "@$options" "$@"
+
+# This option silences the JVM's warning about Protobuf, which Firestore's client uses.
+exec "$java" --sun-misc-unsafe-memory-access=allow "$@"
