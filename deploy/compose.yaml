@@ -125,7 +125,7 @@ services:
 
   prometheus:
     profiles: [observability]
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.17.0}
     volumes:
       - prometheus-data:/prometheus
       - ./compose/prometheus.yml:/etc/prometheus/prometheus.yml:ro
@@ -140,7 +140,7 @@ services:
 
   grafana:
     profiles: [observability]
-    image: ${GRAFANA_IMAGE:-grafana/grafana:12.3.1}
+    image: ${GRAFANA_IMAGE:-grafana/grafana:13.2.3}
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/outbox-connect.json

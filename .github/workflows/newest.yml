@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -26,7 +26,7 @@ jobs:
           version() { sed -n "s|.*<$1.version>\(.*\)</.*|\1|p" pom.xml; }
           kafka=$(version kafka)
           debezium=$(version debezium)
-          mvn -B -ntp -N org.codehaus.mojo:versions-maven-plugin:2.18.0:update-properties -DgenerateBackupPoms=false \
+          mvn -B -ntp -N org.codehaus.mojo:versions-maven-plugin:2.25.2:update-properties -DgenerateBackupPoms=false \
             -DincludeProperties=kafka.version,debezium.version,opentelemetry-javaagent.version -Dmaven.version.ignore='(?i).*(alpha|beta|cr|rc).*'
           git grep -lF ">$kafka<" testing/embedded-stack/runtimes | xargs sed -i "s|>$kafka<|>$(version kafka)<|"
           # This includes FastPath.TESTED_DEBEZIUM, so that the fast path runs too.
@@ -42,7 +42,7 @@ jobs:
           mvn -B -ntp verify -Pci,extended -pl testing/integration-tests,testing/frameworks/spring-boot-4 -am -Dtest=none
           -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test=AgentIT,SpringAgentIT
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-logs
           path: |

@@ -26,7 +26,7 @@ jobs:
           - "*IT,!MixedSoak*IT,!InboxModelIT,!PruneUnderLoadIT"
     steps:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git bzip2 python3 zip
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the compatibility tests build the releases
           persist-credentials: false
@@ -36,7 +36,7 @@ jobs:
         env:
           TESTS: ${{ matrix.tests }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-logs-${{ strategy.job-index }}
           path: |

@@ -16,7 +16,7 @@ spec:
   statusStorageTopic: outbox-connect-status
   # The target "strimzi" of deploy/Dockerfile, and the Kafka version of its base image.
   image: registry.example.com/outbox-connect-strimzi:0.10.0
-  version: 4.3.1
+  version: 4.4.0
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 2Gi}

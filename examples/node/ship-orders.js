@@ -1,16 +1,15 @@
 // Usage: node ship-orders.js
-import { Kafka, logLevel } from "kafkajs";
+import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import pg from "pg";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-const kafka = new Kafka({ brokers: process.env.BOOTSTRAP_SERVERS.split(","), logLevel: logLevel.ERROR });
+const bootstrapBrokers = process.env.BOOTSTRAP_SERVERS.split(",");
 
 // sample: consume
 const name = "node-shipping";
 
-async function ship({ message }) {
-  const eventId = message.headers.eventId.toString();
-  const orderId = message.key.toString();
+async function ship({ key: orderId, headers }) {
+  const eventId = headers.get("eventId");
   const client = await pool.connect();
   try {
     await client.query("BEGIN");
@@ -19,7 +18,7 @@ async function ship({ message }) {
       await client.query("INSERT INTO shipments (event_id, order_id) VALUES ($1, $2)", [eventId, orderId]);
     }
     await client.query("COMMIT");
-    console.log(rows[0].first ? "Shipped" : "Duplicate", orderId, String(message.headers.traceparent ?? ""));
+    console.log(rows[0].first ? "Shipped" : "Duplicate", orderId, headers.get("traceparent") ?? "");
   } catch (error) {
     await client.query("ROLLBACK");
     throw error; // the offset is not committed, so the record arrives again
@@ -28,12 +27,23 @@ async function ship({ message }) {
   }
 }
 
-const consumer = kafka.consumer({ groupId: name });
-await consumer.connect();
-await consumer.subscribe({ topic: "order.events", fromBeginning: true });
-await consumer.run({ eachMessage: ship }); // commits an offset only after ship has returned
-// sample: end
-
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, () => consumer.disconnect().finally(() => pool.end()));
+const consumer = new Consumer({ groupId: name, clientId: name, bootstrapBrokers, deserializers: stringDeserializers });
+try {
+  const messages = await consumer.consume({
+    topics: ["order.events"],
+    mode: "committed",
+    fallbackMode: "earliest",
+    autocommit: false,
+  });
+  for (const signal of ["SIGINT", "SIGTERM"]) {
+    process.once(signal, () => messages.close());
+  }
+  for await (const message of messages) {
+    await ship(message);
+    await message.commit();
+  }
+} finally {
+  await consumer.close(true);
+  await pool.end();
 }
+// sample: end
