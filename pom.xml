@@ -116,7 +116,8 @@
     <opentelemetry-javaagent.version>2.34.0</opentelemetry-javaagent.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <mongodb.version>5.17.0</mongodb.version>
-    <firestore.version>3.56.0</firestore.version>
+    <!-- A dependency of 3.56.0 contains other copies of classes of opentelemetry-common. -->
+    <firestore.version>3.53.0</firestore.version>
     <!-- The plugin modules set slf4j.version to the API that Connect supplies to them. -->
     <slf4j.worker.version>1.7.36</slf4j.worker.version>
     <slf4j.version>2.0.20</slf4j.version>
