@@ -148,6 +148,7 @@
     <jooq.version>3.21.10</jooq.version>
     <spring-modulith.version>2.1.1</spring-modulith.version>
     <db-scheduler.version>16.12.0</db-scheduler.version>
+    <!-- The line with long-term support. -->
     <quarkus.version>3.33.2</quarkus.version>
     <!-- Only to check our Kubernetes resources. -->
     <strimzi.version>1.2.0</strimzi.version>
