@@ -57,7 +57,7 @@ DECLARE
     'May read the outbox. The connector''s login is a member and has REPLICATION.',
     'May read the outbox, set published_at and maintain its table of parked events. The polling connector''s login is a member.',
     'May read outbox_status and the number and age of rows, but no payloads, headers or IDs.',
-    'May run outbox_cleanup, outbox_mark_published, outbox_release and outbox_discard. Sees no payload, headers or aggregates.'];
+    'May run outbox_cleanup, outbox_release and outbox_discard. Sees no payload, headers or aggregates.'];
   is_superuser boolean;
   outbox_name name;
   outbox_schema regnamespace;
@@ -142,7 +142,7 @@ BEGIN
     home := coalesce((
       SELECT min(candidate.oid) FROM pg_namespace AS candidate, pg_proc
       WHERE pronamespace = outbox_schema AND proowner = former_owner
-        AND proname::text IN (outbox_name || '_write', outbox_name || '_append', outbox_name || '_emit')
+        AND proname::text IN (outbox_name || '_write', outbox_name || '_append')
         AND strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', nspname)) > 0), outbox_schema);
     -- The installation can have roles although the table does not belong to them. For example, a dump that was
     -- restored without its owners still has its grants.

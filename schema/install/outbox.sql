@@ -87,7 +87,7 @@ ALTER TABLE outbox SET (
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
-  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write, <table>_append or <table>_emit.';
+  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write or <table>_append.';
 COMMENT ON COLUMN outbox.id IS
   'The event ID, by default a UUIDv7. Consumers detect duplicates by it. Sent as the headers `id` and `eventId`.';
 COMMENT ON COLUMN outbox.aggregate_type IS 'The kind of entity that changed, such as `order`. It selects the topic.';
@@ -789,7 +789,7 @@ DECLARE
 BEGIN
   PERFORM outbox_home.outbox_check_arguments('outbox_allow_untyped'::text, 1, outbox);
   PERFORM outbox_home.outbox_regenerate(outbox);
-  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     -- Without names, so that no call in named notation finds it.
     PERFORM outbox_home.outbox_create_overload(
       outbox, mode, 'text, text, text, jsonb, jsonb, uuid'::text, 'text, text, text, text, text, text'::text,
@@ -1058,7 +1058,7 @@ COMMENT ON FUNCTION outbox_fill(text, jsonb) IS 'Private: replaces each {{name}}
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write, _append or _emit. A
+-- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write or _append. A
 -- partitioned outbox has no function <table>_write, so for such an outbox the name of <table>_append is returned instead.
 -- The functions that forward the rows of an adopted table to an outbox use this name.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
@@ -1077,8 +1077,8 @@ EXECUTE pg_catalog.replace($source$
 -- function. The steps are:
 --
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the column "transient" if it is missing.
--- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
---    form, which writes several. Also generate <table>_names.
+-- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
+--    writes several. Also generate <table>_names.
 -- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
@@ -1103,7 +1103,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_writers(entry);
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
-  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
       $sql$payload bytea, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,
@@ -1304,15 +1304,18 @@ COMMENT ON FUNCTION outbox_generate_names(outbox_registry) IS 'Private: part of 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit. Each gets two overloads: the row
--- form writes one event, and the array form writes several. "entry" is the outbox's row in outbox_registry.
--- outbox_generate_functions calls this function.
+-- Generates an outbox's write functions <table>_append and <table>_write. Each gets two overloads: the row form writes one
+-- event, and the array form writes several. "entry" is the outbox's row in outbox_registry. outbox_generate_functions calls
+-- this function.
 --
--- Every function inserts pending rows. <table>_append implements the write mode RETAINED, whose rows the relay marks as
--- published. <table>_write implements TRANSIENT, whose rows the CDC relay deletes. <table>_emit does the same.
+-- Both functions insert pending rows. <table>_append implements the write mode RETAINED, whose rows the relay marks as
+-- published. <table>_write implements TRANSIENT, whose rows the CDC relay deletes.
 --
--- With a polling relay, all three functions write retained rows. A partitioned outbox keeps its rows until their partition
--- is dropped, so it has no <table>_write, and the rows of its <table>_emit are marked.
+-- With a polling relay, both write retained rows. A partitioned outbox keeps its rows until their partition is dropped, so
+-- it has no <table>_write.
+--
+-- An upgraded outbox has <table>_emit until outboxctl install drops it. Running services may call it, so it has to follow
+-- the relay and the constraints too. It is never created.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1320,6 +1323,9 @@ AS $function$
 DECLARE
   outbox CONSTANT regclass := entry.outbox_table;
   is_partitioned CONSTANT boolean := (SELECT relkind = 'p' FROM pg_class WHERE oid = outbox);
+  has_emit CONSTANT boolean := EXISTS (
+    SELECT FROM pg_proc JOIN pg_class AS class ON pronamespace = relnamespace AND proname = relname || '_emit'
+    WHERE class.oid = outbox AND proowner = relowner AND starts_with(prosrc, '-- Made by outbox_create'));
   generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
   is_row_form boolean;
   parts jsonb;
@@ -1341,9 +1347,10 @@ BEGIN
         entry, '_write'::text, is_row_form, 'uuid'::regtype, settings, write,
         'TRANSIENT: the CDC relay deletes the row when Kafka has the event, and the polling relay marks it. Returns the event ID, or an array of IDs.'::text);
     END IF;
-    PERFORM outbox_home.outbox_create_writer(
-      entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, write,
-      'WAL_MESSAGE: the same as TRANSIENT, but the row stays if the outbox is partitioned. Returns the event ID, or an array of IDs.'::text);
+    IF has_emit THEN
+      PERFORM outbox_home.outbox_create_writer(
+        entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, write, 'Obsolete: outboxctl install drops this function.'::text);
+    END IF;
   END LOOP;
 END
 $function$;
@@ -1821,7 +1828,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the statements that write transient events, whose rows the CDC relay deletes once Kafka has acknowledged them.
--- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
+-- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}. A partitioned outbox
+-- needs the statements only for a remaining <table>_emit.
 --
 -- A transient event may reuse the ID of an earlier event, whose row may or may not be gone. A write must not depend on how
 -- far the relay has got. If the ID is taken, the row therefore gets a new ID, and two headers keep the event's own.
@@ -2841,7 +2849,7 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Creates the functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These functions
+-- Creates the functions <table>_write and <table>_append in the schema of the adopted table. These functions
 -- are aliases, which call the corresponding write functions of the outbox. outbox_create_aliases also grants the privileges
 -- that the aliases and housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead
 -- of the outbox's name. outbox_adoption_step calls this function in its step "finish".
@@ -2873,7 +2881,7 @@ BEGIN
 
   IF octet_length(class.relname::text) > 56 OR NOT has_schema_privilege(class.relnamespace, 'CREATE') OR EXISTS (
     SELECT FROM pg_proc WHERE pronamespace = class.relnamespace AND NOT starts_with(prosrc, generated)
-      AND proname IN (class.relname || '_write', class.relname || '_append', class.relname || '_emit'))
+      AND proname IN (class.relname || '_write', class.relname || '_append'))
   THEN
     RAISE WARNING 'The write functions of % cannot be created beside it.', source
       USING HINT = format('Their names are taken or too long, or you may not create functions there. Give OutboxWriter the table %s.', adoption.outbox_table);
@@ -2882,7 +2890,7 @@ BEGIN
   IF sequence IS NOT NULL THEN
     EXECUTE format('GRANT USAGE ON SEQUENCE %s TO %I', sequence, writer);
   END IF;
-  FOREACH suffix IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH suffix IN ARRAY '{_write, _append}'::text[] LOOP
     CONTINUE WHEN suffix = '_write' AND (SELECT relkind = 'p' FROM pg_class WHERE oid = adoption.outbox_table);
     alias := format('%s.%I', class.relnamespace::regnamespace, class.relname || suffix);
     result := CASE suffix WHEN '_append' THEN 'bigint' ELSE 'uuid' END;
@@ -7109,22 +7117,6 @@ COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Private: the last positio
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns 0, because both relays mark their rows themselves. Scheduled jobs of services call this function before they
--- delete old rows and create partitions, and would not get that far if it were missing.
-CREATE FUNCTION outbox_mark_published(
-  batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
-  slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
-LANGUAGE sql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT 0
-$function$;
-
-COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
-  'Returns 0. The relay marks a retained row when Kafka has acknowledged its event, so you need not call it.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Grants SELECT on a new table and its sequences to the roles that back up the installation, so that their pg_dump keeps
 -- working. Migrations call this function, as do the functions that create an outbox, a partition or a table of parked
 -- events.
@@ -7276,7 +7268,8 @@ EXECUTE pg_catalog.replace($source$
 -- the columns of a table or view. An object counts as ours only if it has both the name and the signature. The result
 -- columns relation and routine identify that object, and are NULL if it is missing.
 --
--- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables.
+-- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables. An
+-- upgraded installation has outbox_mark_published until outboxctl install drops it, and the result includes it until then.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
@@ -7434,7 +7427,6 @@ AS $function$
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
-    ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
     ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
     ('function', 'outbox_merge_constraints', ''),
     ('function', 'outbox_merge_headers', 'text, jsonb'),
@@ -7514,7 +7506,7 @@ AS $function$
     ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
-    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
     ('function', 'outbox_table_bytes', 'regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
@@ -7555,6 +7547,10 @@ AS $function$
   UNION ALL
   SELECT 'function', proname, '', NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
   WHERE proname ~ '^outbox_forward_[0-9a-f]{8}$' AND prorettype = 'trigger'::regtype AND prosecdef
+  UNION ALL
+  SELECT 'function', proname, oidvectortypes(proargtypes), NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
+  WHERE proname = 'outbox_mark_published' AND proargnames = '{batch, outbox, slot, publication, shards}'
+    AND prosrc ~ '^[[:space:]]*SELECT 0[[:space:]]*$'
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_objects() IS
@@ -9216,7 +9212,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_name',
       MESSAGE = format('Outbox table %L: expected a name of 1 to 56 bytes, found %s bytes.', table_name, octet_length(table_name)),
-      HINT = 'PostgreSQL truncates names to 63 bytes, and the functions are named <table>_write, <table>_append and <table>_emit.';
+      HINT = 'PostgreSQL truncates names to 63 bytes, and the functions are named <table>_write and <table>_append.';
   ELSIF shards NOT BETWEEN 1 AND 64 THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
@@ -10176,7 +10172,7 @@ EXECUTE pg_catalog.replace($source$
 -- Steps 2 to 4 store the times that they find in two variables:
 -- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
 -- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -10260,7 +10256,6 @@ BEGIN
     slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
     relay_delay := outbox_home.outbox_age(relayed_until);
     heartbeat_age := outbox_home.outbox_age(last_beat);
-    fallback_rows := 0;
     max_event_age := outbox_home.outbox_age(waiting_since);
     possible_gap := entry.possible_gap;
     possible_gap_at := entry.possible_gap_at;
@@ -10531,7 +10526,6 @@ EXECUTE pg_catalog.replace($source$
 -- - possible_gap is the latest reason why events may have been lost.
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
--- - fallback_rows and fallback_age are constant. Services of 0.8.0 read them.
 --
 -- Under CDC, the view estimates the age of the undelivered events from heartbeats. Once the relay has delivered a
 -- heartbeat, every event that it still has to send was committed after that heartbeat. Even on an idle outbox, this age can
@@ -10545,8 +10539,6 @@ COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard s
 COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
 COMMENT ON COLUMN outbox_status.max_event_age IS
   'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest held event; up to two heartbeat intervals when idle. Otherwise, the age of the first pending row. NULL if the relay is unknown and no row is pending.';
-COMMENT ON COLUMN outbox_status.fallback_rows IS
-  'Always 0. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS
   'The latest reason why events may have been lost, such as a restore or failover that can undo commits. outbox_clear_gap resets it.';
@@ -10555,8 +10547,6 @@ COMMENT ON COLUMN outbox_status.relay_delay IS
   'max_event_age without parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.heartbeat_age IS
   'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
-COMMENT ON COLUMN outbox_status.fallback_age IS
-  'Always NULL. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.parked_events IS
   'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
 COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';

@@ -86,7 +86,7 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Creates the functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These functions
+-- Creates the functions <table>_write and <table>_append in the schema of the adopted table. These functions
 -- are aliases, which call the corresponding write functions of the outbox. outbox_create_aliases also grants the privileges
 -- that the aliases and housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead
 -- of the outbox's name. outbox_adoption_step calls this function in its step "finish".
@@ -118,7 +118,7 @@ BEGIN
 
   IF octet_length(class.relname::text) > 56 OR NOT has_schema_privilege(class.relnamespace, 'CREATE') OR EXISTS (
     SELECT FROM pg_proc WHERE pronamespace = class.relnamespace AND NOT starts_with(prosrc, generated)
-      AND proname IN (class.relname || '_write', class.relname || '_append', class.relname || '_emit'))
+      AND proname IN (class.relname || '_write', class.relname || '_append'))
   THEN
     RAISE WARNING 'The write functions of % cannot be created beside it.', source
       USING HINT = format('Their names are taken or too long, or you may not create functions there. Give OutboxWriter the table %s.', adoption.outbox_table);
@@ -127,7 +127,7 @@ BEGIN
   IF sequence IS NOT NULL THEN
     EXECUTE format('GRANT USAGE ON SEQUENCE %s TO %I', sequence, writer);
   END IF;
-  FOREACH suffix IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH suffix IN ARRAY '{_write, _append}'::text[] LOOP
     CONTINUE WHEN suffix = '_write' AND (SELECT relkind = 'p' FROM pg_class WHERE oid = adoption.outbox_table);
     alias := format('%s.%I', class.relnamespace::regnamespace, class.relname || suffix);
     result := CASE suffix WHEN '_append' THEN 'bigint' ELSE 'uuid' END;

@@ -7,7 +7,8 @@
 -- the columns of a table or view. An object counts as ours only if it has both the name and the signature. The result
 -- columns relation and routine identify that object, and are NULL if it is missing.
 --
--- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables.
+-- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables. An
+-- upgraded installation has outbox_mark_published until outboxctl install drops it, and the result includes it until then.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
@@ -165,7 +166,6 @@ AS $function$
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
-    ('function', 'outbox_mark_published', 'integer, regclass, name, name, integer'),
     ('function', 'outbox_marker_obstacle', 'outbox_adoptions'),
     ('function', 'outbox_merge_constraints', ''),
     ('function', 'outbox_merge_headers', 'text, jsonb'),
@@ -245,7 +245,7 @@ AS $function$
     ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
-    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
+    ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
     ('function', 'outbox_table_bytes', 'regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
@@ -286,6 +286,10 @@ AS $function$
   UNION ALL
   SELECT 'function', proname, '', NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
   WHERE proname ~ '^outbox_forward_[0-9a-f]{8}$' AND prorettype = 'trigger'::regtype AND prosecdef
+  UNION ALL
+  SELECT 'function', proname, oidvectortypes(proargtypes), NULL, pg_proc.oid::regprocedure FROM pg_proc JOIN home ON pronamespace = schema
+  WHERE proname = 'outbox_mark_published' AND proargnames = '{batch, outbox, slot, publication, shards}'
+    AND prosrc ~ '^[[:space:]]*SELECT 0[[:space:]]*$'
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_objects() IS

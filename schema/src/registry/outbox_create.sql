@@ -83,7 +83,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_name',
       MESSAGE = format('Outbox table %L: expected a name of 1 to 56 bytes, found %s bytes.', table_name, octet_length(table_name)),
-      HINT = 'PostgreSQL truncates names to 63 bytes, and the functions are named <table>_write, <table>_append and <table>_emit.';
+      HINT = 'PostgreSQL truncates names to 63 bytes, and the functions are named <table>_write and <table>_append.';
   ELSIF shards NOT BETWEEN 1 AND 64 THEN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',

@@ -16,7 +16,7 @@
 -- Steps 2 to 4 store the times that they find in two variables:
 -- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
 -- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
-CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
+CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, max_event_age interval, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, parked_events_estimated boolean, pending_rows bigint, table_bytes bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
@@ -100,7 +100,6 @@ BEGIN
     slots := ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = entry.outbox_table ORDER BY shard);
     relay_delay := outbox_home.outbox_age(relayed_until);
     heartbeat_age := outbox_home.outbox_age(last_beat);
-    fallback_rows := 0;
     max_event_age := outbox_home.outbox_age(waiting_since);
     possible_gap := entry.possible_gap;
     possible_gap_at := entry.possible_gap_at;

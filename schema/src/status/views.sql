@@ -15,7 +15,6 @@
 -- - possible_gap is the latest reason why events may have been lost.
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
--- - fallback_rows and fallback_age are constant. Services of 0.8.0 read them.
 --
 -- Under CDC, the view estimates the age of the undelivered events from heartbeats. Once the relay has delivered a
 -- heartbeat, every event that it still has to send was committed after that heartbeat. Even on an idle outbox, this age can
@@ -29,8 +28,6 @@ COMMENT ON COLUMN outbox_status.slot_name IS 'As registered, without the shard s
 COMMENT ON COLUMN outbox_status.publication_name IS 'As registered, without the shard suffix.';
 COMMENT ON COLUMN outbox_status.max_event_age IS
   'An upper bound on the age of undelivered events. Under CDC, the age of the newest heartbeat that the slowest shard has delivered, or of the oldest held event; up to two heartbeat intervals when idle. Otherwise, the age of the first pending row. NULL if the relay is unknown and no row is pending.';
-COMMENT ON COLUMN outbox_status.fallback_rows IS
-  'Always 0. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.problem IS 'What needs an operator now, and what to do. NULL if nothing does.';
 COMMENT ON COLUMN outbox_status.possible_gap IS
   'The latest reason why events may have been lost, such as a restore or failover that can undo commits. outbox_clear_gap resets it.';
@@ -39,8 +36,6 @@ COMMENT ON COLUMN outbox_status.relay_delay IS
   'max_event_age without parked events. Events that wait behind a parked one or for their topic count. NULL if unknown.';
 COMMENT ON COLUMN outbox_status.heartbeat_age IS
   'The age of the newest heartbeat, delivered or not, of the shard where that is oldest. NULL if a shard has none, or under polling.';
-COMMENT ON COLUMN outbox_status.fallback_age IS
-  'Always NULL. Services of 0.8.0 read it.';
 COMMENT ON COLUMN outbox_status.parked_events IS
   'Events that the relay has parked. parked_event_id and parked_reason describe the oldest.';
 COMMENT ON COLUMN outbox_status.publish_errors IS 'Publish errors that the relay has reported. It never decreases.';

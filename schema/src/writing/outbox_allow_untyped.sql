@@ -22,7 +22,7 @@ DECLARE
 BEGIN
   PERFORM outbox_home.outbox_check_arguments('outbox_allow_untyped'::text, 1, outbox);
   PERFORM outbox_home.outbox_regenerate(outbox);
-  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     -- Without names, so that no call in named notation finds it.
     PERFORM outbox_home.outbox_create_overload(
       outbox, mode, 'text, text, text, jsonb, jsonb, uuid'::text, 'text, text, text, text, text, text'::text,

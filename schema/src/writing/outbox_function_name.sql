@@ -1,4 +1,4 @@
--- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write, _append or _emit. A
+-- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write or _append. A
 -- partitioned outbox has no function <table>_write, so for such an outbox the name of <table>_append is returned instead.
 -- The functions that forward the rows of an adopted table to an outbox use this name.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text

@@ -2,8 +2,8 @@
 -- function. The steps are:
 --
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the column "transient" if it is missing.
--- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
---    form, which writes several. Also generate <table>_names.
+-- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
+--    writes several. Also generate <table>_names.
 -- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
@@ -28,7 +28,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_writers(entry);
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
-  FOREACH mode IN ARRAY '{_write, _append, _emit}'::text[] LOOP
+  FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
       $sql$payload bytea, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL, content_type text DEFAULT NULL$sql$::text,

@@ -1,12 +1,15 @@
--- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit. Each gets two overloads: the row
--- form writes one event, and the array form writes several. "entry" is the outbox's row in outbox_registry.
--- outbox_generate_functions calls this function.
+-- Generates an outbox's write functions <table>_append and <table>_write. Each gets two overloads: the row form writes one
+-- event, and the array form writes several. "entry" is the outbox's row in outbox_registry. outbox_generate_functions calls
+-- this function.
 --
--- Every function inserts pending rows. <table>_append implements the write mode RETAINED, whose rows the relay marks as
--- published. <table>_write implements TRANSIENT, whose rows the CDC relay deletes. <table>_emit does the same.
+-- Both functions insert pending rows. <table>_append implements the write mode RETAINED, whose rows the relay marks as
+-- published. <table>_write implements TRANSIENT, whose rows the CDC relay deletes.
 --
--- With a polling relay, all three functions write retained rows. A partitioned outbox keeps its rows until their partition
--- is dropped, so it has no <table>_write, and the rows of its <table>_emit are marked.
+-- With a polling relay, both write retained rows. A partitioned outbox keeps its rows until their partition is dropped, so
+-- it has no <table>_write.
+--
+-- An upgraded outbox has <table>_emit until outboxctl install drops it. Running services may call it, so it has to follow
+-- the relay and the constraints too. It is never created.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -14,6 +17,9 @@ AS $function$
 DECLARE
   outbox CONSTANT regclass := entry.outbox_table;
   is_partitioned CONSTANT boolean := (SELECT relkind = 'p' FROM pg_class WHERE oid = outbox);
+  has_emit CONSTANT boolean := EXISTS (
+    SELECT FROM pg_proc JOIN pg_class AS class ON pronamespace = relnamespace AND proname = relname || '_emit'
+    WHERE class.oid = outbox AND proowner = relowner AND starts_with(prosrc, '-- Made by outbox_create'));
   generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
   is_row_form boolean;
   parts jsonb;
@@ -35,9 +41,10 @@ BEGIN
         entry, '_write'::text, is_row_form, 'uuid'::regtype, settings, write,
         'TRANSIENT: the CDC relay deletes the row when Kafka has the event, and the polling relay marks it. Returns the event ID, or an array of IDs.'::text);
     END IF;
-    PERFORM outbox_home.outbox_create_writer(
-      entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, write,
-      'WAL_MESSAGE: the same as TRANSIENT, but the row stays if the outbox is partitioned. Returns the event ID, or an array of IDs.'::text);
+    IF has_emit THEN
+      PERFORM outbox_home.outbox_create_writer(
+        entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, write, 'Obsolete: outboxctl install drops this function.'::text);
+    END IF;
   END LOOP;
 END
 $function$;

@@ -1,5 +1,6 @@
 -- Returns the statements that write transient events, whose rows the CDC relay deletes once Kafka has acknowledged them.
--- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
+-- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}. A partitioned outbox
+-- needs the statements only for a remaining <table>_emit.
 --
 -- A transient event may reuse the ID of an earlier event, whose row may or may not be gone. A write must not depend on how
 -- far the relay has got. If the ID is taken, the row therefore gets a new ID, and two headers keep the event's own.

@@ -70,7 +70,7 @@ ALTER TABLE outbox SET (
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
-  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write, <table>_append or <table>_emit.';
+  'Events to publish to Kafka. Write them in the business transaction, with the functions <table>_write or <table>_append.';
 COMMENT ON COLUMN outbox.id IS
   'The event ID, by default a UUIDv7. Consumers detect duplicates by it. Sent as the headers `id` and `eventId`.';
 COMMENT ON COLUMN outbox.aggregate_type IS 'The kind of entity that changed, such as `order`. It selects the topic.';

@@ -106,7 +106,7 @@ ReleasedChartIT compares it with.
 {{- else if eq $type "EventRouter" -}}
 {{- $placement := get $config (printf "transforms.%s.table.fields.additional.placement" $alias) | default "" -}}
 {{- if regexMatch "(?i):\\s*partition\\b" $placement }}partition {{ end -}}
-{{- else if regexMatch "Rout(er|ing)|ExtractTopic" $type }}router {{ else if and $isBeforeGuard (not (has $type (list "OutboxMessage" "OutboxHeaders" "OutboxRecord"))) }}order {{ end -}}
+{{- else if regexMatch "Rout(er|ing)|ExtractTopic" $type }}router {{ else if and $isBeforeGuard (not (has $type (list "OutboxHeaders" "OutboxRecord"))) }}order {{ end -}}
 {{- end -}}
 {{- end -}}
 

@@ -1,5 +1,5 @@
 -- The generated part of docs/reference/sql.md, from the catalog of a database with both schemas and admin/1_roles.sql.
--- It omits private objects and columns, and the _append and _emit functions, which the page describes with _write.
+-- It omits private objects and columns, and the _append functions, which the page describes with _write.
 WITH described AS (
   SELECT objoid, objsubid, classoid, description ~ '^(Private|Part of)' AS is_private,
          regexp_replace(description, '[\w/.<>]*[_<](?:[\w/.<>]*[\w>])?', '`\&`', 'g') AS markdown
@@ -12,7 +12,7 @@ WITH described AS (
     (SELECT ' Granted to ' || string_agg(CASE grantee WHEN 0 THEN '`PUBLIC`' ELSE format('`%s`', grantee::regrole) END, ', ') || '.'
      FROM aclexplode(proacl) WHERE grantee <> proowner))
   FROM pg_proc LEFT JOIN described ON classoid = 'pg_proc'::regclass AND objoid = oid
-  WHERE pronamespace = 'public'::regnamespace AND proname !~ '^outbox_(append|emit)(_bytes|_tombstone)?(_to)?$'
+  WHERE pronamespace = 'public'::regnamespace AND proname !~ '^outbox_append(_bytes|_tombstone)?(_to)?$'
   UNION ALL
   SELECT 'Tables and views', relname, is_private, concat(markdown, (
     SELECT concat(

@@ -24,7 +24,7 @@ class RelayRegistrationIT {
       try (DrivenTask task = new DrivenTask(settings)) {
         database.run(
             "SELECT outbox_write('order', '1', 'Placed', to_jsonb(n)) FROM generate_series(1, 5) n",
-            "SELECT outbox_emit('order', '1', 'Placed', to_jsonb(n)) FROM generate_series(6, 10) n");
+            "SELECT outbox_write('order', '1', 'Placed', to_jsonb(n)) FROM generate_series(6, 10) n");
 
         assertThat(DrivenTask.payloads(task.await(10)))
             .containsExactly("1", "2", "3", "4", "5", "6", "7", "8", "9", "10");

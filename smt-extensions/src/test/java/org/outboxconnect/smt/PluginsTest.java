@@ -27,8 +27,7 @@ class PluginsTest {
   @Test
   void should_be_found_by_the_service_loader() {
     assertThat(ours(Transformation.class))
-        .containsExactlyInAnyOrder(
-            OutboxGuard.class, OutboxHeaders.class, OutboxMessage.class, OutboxRecord.class);
+        .containsExactlyInAnyOrder(OutboxGuard.class, OutboxHeaders.class, OutboxRecord.class);
     assertThat(ours(Predicate.class)).containsExactly(IsOutboxInsert.class);
   }
 
@@ -43,7 +42,6 @@ class PluginsTest {
   void should_declare_that_they_are_versioned() {
     assertThat(OutboxGuard.class.getInterfaces()).contains(Versioned.class);
     assertThat(OutboxHeaders.class.getInterfaces()).contains(Versioned.class);
-    assertThat(OutboxMessage.class.getInterfaces()).contains(Versioned.class);
     assertThat(IsOutboxInsert.class.getInterfaces()).contains(Versioned.class);
   }
 

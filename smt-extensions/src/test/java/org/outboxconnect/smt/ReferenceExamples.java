@@ -12,16 +12,6 @@ import org.outboxconnect.testing.ReferencePage;
 /** The examples of the reference pages. The output that they show comes from running the SMT. */
 final class ReferenceExamples {
 
-  static final String MESSAGE =
-      """
-      If your connector has these keys, you can delete the second one, and remove `message` from the first:
-
-      ```properties
-      transforms=message,guard,headers,outbox
-      transforms.message.type=org.outboxconnect.smt.OutboxMessage
-      ```
-      """;
-
   static final String RECORD =
       """
       Add these keys to the preset `outbox-cdc.json`:

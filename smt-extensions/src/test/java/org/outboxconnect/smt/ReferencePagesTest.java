@@ -40,12 +40,6 @@ class ReferencePagesTest {
             ReferenceExamples.headers(),
             new OutboxHeaders<>().config()),
         new ReferencePage(
-            OutboxMessage.class,
-            "Transformation",
-            OutboxMessage.OVERVIEW_DOC,
-            ReferenceExamples.MESSAGE,
-            new OutboxMessage<>().config()),
-        new ReferencePage(
             OutboxRecord.class,
             "Transformation",
             OutboxRecord.OVERVIEW_DOC,
@@ -89,8 +83,7 @@ class ReferencePagesTest {
   @ParameterizedTest
   @MethodSource("pages")
   void should_name_every_counter_and_tag_of_the_plugin(ReferencePage page) throws Exception {
-    assumeThat(page.plugin())
-        .isNotIn(IsOutboxInsert.class, OutboxMessage.class, OutboxRecord.class); // no counters
+    assumeThat(page.plugin()).isNotIn(IsOutboxInsert.class, OutboxRecord.class); // no counters
     try (ShownMetrics metrics = new ShownMetrics()) {
       metrics.of((Monitorable) page.plugin().getConstructor().newInstance());
 

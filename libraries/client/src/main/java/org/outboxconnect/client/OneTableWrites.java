@@ -68,14 +68,7 @@ final class OneTableWrites implements PostgresWrites {
   OneTableWrites(TableName table, SlotCheck slots, OutboxMode mode) {
     this.table = table;
     this.slots = slots;
-    this.retainsRows =
-        switch (mode) {
-          case TRANSIENT -> false;
-          case RETAINED -> true;
-          case WAL_MESSAGE ->
-              throw new IllegalStateException(
-                  "Mode WAL_MESSAGE does not work with oneTable(). [Hint: use mode TRANSIENT or RETAINED]");
-        };
+    this.retainsRows = mode == OutboxMode.RETAINED;
     this.sql = new OneTableSql(table, slots, retainsRows);
     this.oneEvent = form(sql.forOneEvent(), false);
     this.lists = form(sql.forLists(), true);

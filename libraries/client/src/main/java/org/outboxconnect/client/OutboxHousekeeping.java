@@ -57,21 +57,6 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Marks delivered {@code RETAINED} rows as published, if the outbox's schema is older than
-   * version 37. From that version on, the CDC relay marks the rows itself, and this method returns
-   * 0.
-   *
-   * <p>On an older schema, call this method about once a minute, because marking a row takes two
-   * calls. One call notes which rows exist. A later call marks those rows, once the relay has
-   * delivered them.
-   *
-   * @return the number of rows marked
-   */
-  public long markPublished() throws SQLException {
-    return Backend.inAutoCommit(dataSource, backend -> backend.markPublished(table.quoted()));
-  }
-
-  /**
    * Deletes the events that were published longer ago than the retention. For a partitioned outbox,
    * this method drops the expired partitions instead of deleting rows. It also creates that
    * outbox's partitions for the next seven days.

@@ -25,13 +25,7 @@ public enum OutboxMode {
    * mode if you want to be able to publish past events again. While the row exists, another event
    * with its ID is refused in this mode with a {@link DuplicateEventException}.
    */
-  RETAINED("_append"),
-
-  /**
-   * Behaves like {@link #TRANSIENT}, except that it also works on a partitioned outbox, whose rows
-   * are kept. Up to release 0.8.0, it wrote a logical decoding message instead of a row.
-   */
-  WAL_MESSAGE("_emit");
+  RETAINED("_append");
 
   private final String functionSuffix;
 

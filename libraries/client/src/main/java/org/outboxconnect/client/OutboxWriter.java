@@ -76,8 +76,7 @@ public final class OutboxWriter {
             ? new OneTableWrites(builder.table, builder.slots, builder.mode)
             : new FunctionWrites(builder.table.function(builder.mode.functionSuffix()));
     statements = new WriteStatements(writes, builder.locksAggregates);
-    inserts =
-        new SqlWrites(builder.table, builder.mode, builder.locksAggregates, builder.isOneTable);
+    inserts = new SqlWrites(builder.table, builder.locksAggregates, builder.isOneTable);
     textPayloads = payloads.forText(Integer.MAX_VALUE);
     diversion = (connection, events) -> false;
   }
@@ -344,8 +343,7 @@ public final class OutboxWriter {
      * schema/one-table/repair.sql} sends it, and the writer logs why. <b>An event that already
      * waits in a slot is lost with that slot.</b>
      *
-     * <p>Events that name their own topic are refused with {@link InvalidEventException}, and
-     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
+     * <p>Events that name their own topic are refused with {@link InvalidEventException}.
      *
      * <p>Such a writer cannot write to the outbox table of a full installation. It can write to an
      * adopted table, which is a table of yours with a trigger that forwards each insert to a full
@@ -487,12 +485,7 @@ public final class OutboxWriter {
       return this;
     }
 
-    /**
-     * Builds the writer.
-     *
-     * @throws IllegalStateException if {@link #oneTable()} is combined with {@link
-     *     OutboxMode#WAL_MESSAGE}
-     */
+    /** Builds the writer. */
     public OutboxWriter build() {
       return new OutboxWriter(this);
     }

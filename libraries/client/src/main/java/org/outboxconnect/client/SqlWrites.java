@@ -26,20 +26,16 @@ final class SqlWrites {
   private final SqlChecks checks = new SqlChecks();
   private volatile @Nullable Table parsed;
 
-  SqlWrites(TableName table, OutboxMode mode, boolean locksAggregates, boolean isOneTable) {
+  SqlWrites(TableName table, boolean locksAggregates, boolean isOneTable) {
     this.name = table.unquoted();
-    this.unsupported = unsupported(mode, locksAggregates, isOneTable);
+    this.unsupported = unsupported(locksAggregates, isOneTable);
   }
 
   /**
    * Returns an error message if one of the writer's settings works only on PostgreSQL. Returns null
    * if all settings are supported.
    */
-  private static @Nullable String unsupported(
-      OutboxMode mode, boolean locksAggregates, boolean isOneTable) {
-    if (mode == OutboxMode.WAL_MESSAGE) {
-      return "mode WAL_MESSAGE needs PostgreSQL. [Hint: use the default mode]";
-    }
+  private static @Nullable String unsupported(boolean locksAggregates, boolean isOneTable) {
     if (locksAggregates) {
       return "lockAggregates needs PostgreSQL. [Hint: update or lock the aggregate's row before you append]";
     }

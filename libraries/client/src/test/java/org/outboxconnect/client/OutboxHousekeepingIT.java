@@ -19,8 +19,6 @@ class OutboxHousekeepingIT {
     database.execute("SELECT outbox_append('order', 'delivered', 'OrderPlaced', '{}')");
     database.execute("SELECT outbox_write('order', 'waiting', 'OrderPlaced', '{}')");
     database.relayed();
-    assertThat(housekeeping.markPublished()).isZero();
-    assertThat(housekeeping.markPublished()).isZero();
     assertThat(housekeeping.cleanUp()).isZero();
 
     database.execute("UPDATE outbox SET published_at = now() WHERE aggregate_id = 'delivered'");

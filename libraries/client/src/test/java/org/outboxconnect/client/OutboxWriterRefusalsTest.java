@@ -161,15 +161,6 @@ class OutboxWriterRefusalsTest {
   }
 
   @Test
-  void should_refuse_wal_messages_for_the_one_table_setup() {
-    OutboxWriter.Builder builder = OutboxWriter.builder().mode(OutboxMode.WAL_MESSAGE).oneTable();
-
-    assertThatThrownBy(builder::build)
-        .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("WAL_MESSAGE does not work with oneTable()");
-  }
-
-  @Test
   void should_name_both_places_when_an_event_is_in_the_list_twice() {
     OutboxEvent twice = anEvent().build();
 

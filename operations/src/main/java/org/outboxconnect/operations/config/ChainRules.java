@@ -14,7 +14,6 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.smt.IsOutboxInsert;
 import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
-import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.OutboxRecord;
 
 /**
@@ -71,7 +70,6 @@ final class ChainRules {
         switch (smt.type()) {
           case "OutboxGuard" -> new OutboxGuard<>();
           case "OutboxHeaders" -> new OutboxHeaders<>();
-          case "OutboxMessage" -> new OutboxMessage<>();
           case "OutboxRecord" -> new OutboxRecord<>();
           case "IsOutboxInsert" -> new IsOutboxInsert<>();
           default -> null;

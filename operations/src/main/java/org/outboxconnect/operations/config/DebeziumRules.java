@@ -24,14 +24,12 @@ final class DebeziumRules {
 
   /**
    * Whether the settings show that the connector reads the full installation. Only that has the
-   * function {@code outbox_beat} and the table {@code outbox_heartbeat}, and only its connectors
-   * have the SMT {@code OutboxMessage}.
+   * function {@code outbox_beat} and the table {@code outbox_heartbeat}.
    */
   static boolean readsFullInstallation(Setup setup) {
     return setup.usesOurSchema()
         && (setup.is(HEARTBEAT_QUERY, ".*outbox_(beat|heartbeat).*")
-            || setup.is("table.exclude.list", ".*outbox_heartbeat.*")
-            || setup.model.transform("OutboxMessage").isPresent());
+            || setup.is("table.exclude.list", ".*outbox_heartbeat.*"));
   }
 
   static void refuseFullInstallation(Setup setup) {

@@ -77,6 +77,7 @@ class ConversionIT {
     writeToAll();
 
     pipeline.writers.atFullRate(() -> {
+      pipeline.writers.leaveWalMessage();
       if (run == Run.ONCE) {
         pipeline.databases.upgrade();
       } else {

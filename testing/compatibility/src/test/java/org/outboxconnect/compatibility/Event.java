@@ -24,6 +24,10 @@ public record Event(
     return new Event(id, table, mode, aggregateType, aggregateId, json);
   }
 
+  Event withMode(String other) {
+    return new Event(id, table, other, aggregateType, aggregateId, payload);
+  }
+
   String topic() {
     return aggregateType + ".events";
   }

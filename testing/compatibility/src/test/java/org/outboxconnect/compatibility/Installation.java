@@ -146,10 +146,7 @@ final class Installation {
 
   /** The scheduled job of the manual, with the privileges that the release has granted. */
   void runHousekeeping() throws SQLException {
-    producerAdmin.execute(
-        "SET ROLE outbox_housekeeper",
-        "SELECT outbox_mark_published()",
-        "SELECT outbox_cleanup('7 days')");
+    producerAdmin.execute("SET ROLE outbox_housekeeper", "SELECT outbox_cleanup('7 days')");
   }
 
   private void create(Outbox outbox) throws SQLException {

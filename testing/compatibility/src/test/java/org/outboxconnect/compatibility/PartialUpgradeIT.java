@@ -31,7 +31,7 @@ class PartialUpgradeIT {
   void should_keep_delivering_if_the_database_is_upgraded_before_the_plugin() throws Exception {
     runRelease(Release.LATEST);
     migrateUnderLoad(Integer.MAX_VALUE);
-    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+    pipeline.upgrade();
     pipeline.awaitFlow();
 
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
@@ -46,7 +46,7 @@ class PartialUpgradeIT {
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
     pipeline.awaitFlow();
 
-    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+    pipeline.upgrade();
 
     assertAllDeliveredInOrder();
   }
@@ -58,7 +58,7 @@ class PartialUpgradeIT {
     migrateUnderLoad(NEEDS_CONVERSION);
 
     StoredConnectors connectors = pipeline.relays.shutDown();
-    pipeline.writers.atFullRate(pipeline.databases::upgrade);
+    pipeline.upgrade();
     pipeline.relays.restartOn(Worker.released(CONVERTED), connectors);
     awaitPolledEvents();
     pipeline.databases.runHousekeeping();
@@ -80,7 +80,7 @@ class PartialUpgradeIT {
         pipeline.writers.committed().stream().filter(event -> !isPolled(event)).toList();
     assertThat(pipeline.topics.undelivered(waiting)).isNotEmpty().isEqualTo(waiting);
 
-    pipeline.databases.upgrade();
+    pipeline.upgrade();
 
     assertAllDeliveredInOrder();
   }

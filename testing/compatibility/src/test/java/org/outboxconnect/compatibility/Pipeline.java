@@ -24,6 +24,14 @@ final class Pipeline {
     topics.awaitDelivery(writers.committed());
   }
 
+  /** Upgrades the databases under the full load, after the upgrade step for the writers. */
+  void upgrade() throws Exception {
+    writers.atFullRate(() -> {
+      writers.leaveWalMessage();
+      databases.upgrade();
+    });
+  }
+
   void clear() throws Exception {
     try (topics) {
       writers.close();

@@ -110,7 +110,7 @@ final class Relays {
   /** The worker reads the connectors and their offsets from Kafka. */
   void restartOn(Worker next, StoredConnectors stored) throws Exception {
     worker = next;
-    stored.writeTo(worker);
+    (next == Worker.current() ? stored.withoutOutboxMessage() : stored).writeTo(worker);
     await("the stored connectors")
         .atMost(UpgradeIT.TIMEOUT)
         .until(() -> rest().get("/connectors").size() == all().size());
@@ -146,13 +146,20 @@ final class Relays {
   List<String> validationErrors() {
     List<String> errors = new ArrayList<>();
     for (ConnectorFile connector : all()) {
-      for (JsonNode key : rest().validate(connector).required("configs")) {
+      for (JsonNode key : rest().validate(withoutOutboxMessage(connector)).required("configs")) {
         key.path("value")
             .path("errors")
             .forEach(error -> errors.add(connector.name() + ": " + error.asText()));
       }
     }
     return errors;
+  }
+
+  private static ConnectorFile withoutOutboxMessage(ConnectorFile file) {
+    return file.keys().contains("transforms.message.type")
+        ? file.with("transforms", file.value("transforms").replace("message,", ""))
+            .without("transforms.message.type")
+        : file;
   }
 
   /** The stored offsets, by connector name and source partition. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -101,9 +102,8 @@ class ReleasedProgramsIT {
 
     assertThat(events.stream().map(topics::offset).toList()).isSorted();
     assertThat(
-            admin.column(
-                "SELECT concat_ws(' ', relay, fallback_rows, problem, possible_gap) FROM outbox_status"))
-        .containsExactly("cdc 0");
+            admin.column("SELECT concat_ws(' ', relay, problem, possible_gap) FROM outbox_status"))
+        .containsExactly("cdc");
   }
 
   @Test
@@ -114,7 +114,7 @@ class ReleasedProgramsIT {
 
     // A role with fewer privileges would hide an attempt to migrate, because the starter only
     // warns.
-    try (AutoCloseable application = starter.start(admin.dataSource(), Servers.kafka())) {
+    try (AutoCloseable application = starter.start(admin.dataSource(), Servers.kafka(), Map.of())) {
       String id = starter.publish().toString();
 
       await()

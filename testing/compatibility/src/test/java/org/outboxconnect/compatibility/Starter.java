@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 
@@ -17,8 +18,11 @@ public interface Starter extends ReleasedClassLoader.Adapter {
    * Runs the starter's migrations, and inserts the ID of each event into table {@code effects},
    * until closed.
    */
-  AutoCloseable start(DataSource database, String bootstrapServers);
+  AutoCloseable start(DataSource database, String bootstrapServers, Map<String, Object> settings);
 
   /** Commits an event for {@link #TOPIC} in the started application, and returns its ID. */
   UUID publish();
+
+  /** The result of the started application's health check, as text. */
+  String health() throws ReflectiveOperationException;
 }

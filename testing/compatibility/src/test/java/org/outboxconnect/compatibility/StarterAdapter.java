@@ -1,5 +1,7 @@
 package org.outboxconnect.compatibility;
 
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -23,11 +25,12 @@ public final class StarterAdapter implements Starter {
   }
 
   @Override
-  public AutoCloseable start(DataSource database, String bootstrapServers) {
+  public AutoCloseable start(
+      DataSource database, String bootstrapServers, Map<String, Object> settings) {
     return ListenersAdapter.start(
         database,
         bootstrapServers,
-        Map.of(),
+        settings,
         context -> {
           context.register(Service.class);
           application = context;
@@ -41,6 +44,19 @@ public final class StarterAdapter implements Starter {
     return application
         .getBean(TransactionTemplate.class)
         .execute(transaction -> outbox.publish(event));
+  }
+
+  /** Calls what the health indicator calls, because Actuator is not on the class path. */
+  @Override
+  public String health() throws ReflectiveOperationException {
+    Class<?> type = Class.forName("org.outboxconnect.spring.internal.operations.HealthCheck");
+    Constructor<?> constructor = type.getDeclaredConstructors()[0];
+    Method check = type.getDeclaredMethod("check");
+    constructor.setAccessible(true);
+    check.setAccessible(true);
+    Object properties = application.getBean(constructor.getParameterTypes()[1]);
+    DataSource database = application.getBean(DataSource.class);
+    return check.invoke(constructor.newInstance(database, properties, application)).toString();
   }
 
   @Import(ListenersAdapter.AutoConfigurations.class)

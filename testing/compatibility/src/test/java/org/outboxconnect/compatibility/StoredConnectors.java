@@ -49,6 +49,17 @@ record StoredConnectors(Map<String, String> records) {
     return new StoredConnectors(records);
   }
 
+  /** Takes the upgrade step for the SMT OutboxMessage, whose alias in the presets is "message". */
+  StoredConnectors withoutOutboxMessage() {
+    Map<String, String> edited = new LinkedHashMap<>(records);
+    edited.replaceAll((key, json) ->
+        json == null
+            ? null
+            : json.replace("\"transforms\":\"message,", "\"transforms\":\"")
+                .replaceAll(",\"transforms\\.message\\.type\":\"[\\w.]+\"", ""));
+    return new StoredConnectors(edited);
+  }
+
   /** In one batch, and target states first, or the worker would start a stopped connector. */
   void writeTo(Worker worker) throws Exception {
     Map<String, Object> settings =

@@ -195,7 +195,7 @@ abstract class UpgradeIT {
 
     int writtenBefore = writers.committed().size();
 
-    writers.atFullRate(databases::upgrade);
+    pipeline.upgrade();
 
     assertThat(writers.committed())
         .as("writes during the migration")

@@ -26,6 +26,7 @@ final class Writers implements AutoCloseable {
       Executors.newScheduledThreadPool(Outbox.values().length);
   private final List<Load> loads = new ArrayList<>();
   private volatile boolean isAtFullRate;
+  private volatile boolean hasLeftWalMessage;
 
   Writers(Client client, Database database) {
     this.client = client;
@@ -104,6 +105,12 @@ final class Writers implements AutoCloseable {
     }
   }
 
+  /** Takes the upgrade step for WAL_MESSAGE: those events are written as TRANSIENT from now on. */
+  void leaveWalMessage() throws Exception {
+    hasLeftWalMessage = true;
+    awaitRound();
+  }
+
   boolean hasLoad() {
     return !loads.isEmpty();
   }
@@ -159,7 +166,8 @@ final class Writers implements AutoCloseable {
   }
 
   private void commit(Connection connection, Event event) throws SQLException {
-    client.write(connection, event);
+    boolean isReplaced = hasLeftWalMessage && event.mode().equals("WAL_MESSAGE");
+    client.write(connection, isReplaced ? event.withMode("TRANSIENT") : event);
     connection.commit();
   }
 

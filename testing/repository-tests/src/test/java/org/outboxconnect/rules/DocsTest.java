@@ -114,6 +114,8 @@ class DocsTest {
 
     assertThat(
             Repository.files("java", "sql", "xml", "properties", "sh").stream()
+                // A released migration cannot change, and can cite a mechanism that is gone.
+                .filter(source -> !source.startsWith(Repository.ROOT.resolve("schema/migrations")))
                 .flatMap(source -> RATIONALE.matcher(Repository.read(source)).results())
                 .map(match -> match.group(1)))
         .isNotEmpty()

@@ -212,7 +212,7 @@ class CapturedEventsIT {
         "SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       database.run("INSERT INTO orders VALUES (1)");
-      database.write("outbox_emit", 1, 10);
+      database.write("outbox_write", 1, 10);
       String end = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
 
       task.pollUntil(() ->
@@ -237,11 +237,9 @@ class CapturedEventsIT {
         "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', '{\"id\":\"' || gen_random_uuid()"
             + " || '\",\"aggregate_type\":\"order\",\"aggregate_id\":\"1\",\"event_type\":\"Placed\",\"headers\":{},\"payload\":101}')",
         "SELECT pg_logical_emit_message(true, 'outbox.junk', 'x')");
-    database.write("outbox_emit", 1, 1);
+    database.write("outbox_write", 1, 1);
     Map<String, String> settings =
         database.settings(
-            "transforms", "message,outbox",
-            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage",
             "message.prefix.include.list", "outbox\\..*",
             "probes.enabled", "false");
 

@@ -144,10 +144,7 @@ class ReadersAgreeIT {
       default -> {
         String function =
             table
-                + pick(
-                    table.equals("outbox")
-                        ? List.of("_write", "_append", "_emit")
-                        : List.of("_append"));
+                + pick(table.equals("outbox") ? List.of("_write", "_append") : List.of("_append"));
         try (PreparedStatement write =
             connection.prepareStatement(
                 "SELECT %s('order'::text, ?::text, 'Placed'::text, jsonb_build_object('a', ?::text), headers => jsonb_build_object('note', ?::text))"

@@ -58,7 +58,7 @@ class RecordBytesIT {
       database.install("SET outbox.table_name = renamed");
       database.run(
           EVENT.formatted("outbox_write"),
-          EVENT.formatted("outbox_emit"),
+          EVENT.formatted("outbox_write"),
           EVENT.formatted("renamed_write"),
           "ALTER TABLE renamed RENAME TO moved");
 

@@ -99,8 +99,8 @@ class ResumeIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "SAVEPOINT s; SELECT outbox_emit(%s); RELEASE s; SELECT outbox_write(%s)",
-        "SELECT outbox_emit(%s); SAVEPOINT s; SELECT outbox_append(%s); RELEASE s"
+        "SAVEPOINT s; SELECT outbox_write(%s); RELEASE s; SELECT outbox_write(%s)",
+        "SELECT outbox_write(%s); SAVEPOINT s; SELECT outbox_append(%s); RELEASE s"
       })
   void should_keep_the_order_of_a_transaction_across_savepoints_and_a_restart(String pair)
       throws Exception {

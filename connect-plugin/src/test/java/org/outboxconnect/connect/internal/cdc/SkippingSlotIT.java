@@ -42,7 +42,7 @@ class SkippingSlotIT {
       assertThat(task.count("sessions-opened-total")).as("has missed rows").isGreaterThan(1);
 
       setPartitions("LOGGED");
-      database.write("second_emit", 4, 4);
+      database.write("second_append", 4, 4);
       task.pollUntil(this::isSettled);
       assertThat(task.payloads).isEqualTo(range(1, 4));
       assertThat(status("problem")).isNull();

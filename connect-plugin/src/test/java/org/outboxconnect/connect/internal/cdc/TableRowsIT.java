@@ -51,7 +51,7 @@ class TableRowsIT {
     database.dropSlots();
     database.write("outbox_write", 1, 2_200); // more than one query finds
     database.write("outbox_append", 2_201, 2_201);
-    database.write("outbox_emit", 2_202, 2_210);
+    database.write("outbox_write", 2_202, 2_210);
     database.install();
     database.write("outbox_write", 2_211, 2_220);
 

@@ -104,13 +104,6 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
    */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
-  /**
-   * Marks the rows that a CDC relay has delivered as published, and returns the number of marked
-   * rows. This does nothing where the relay marks its rows itself: under polling, and from schema
-   * version 37 on.
-   */
-  long markPublished(String quotedTable) throws SQLException;
-
   /** Deletes the expired rows of an outbox. */
   long cleanUp(String quotedTable, Duration retention) throws SQLException;
 }

@@ -123,11 +123,6 @@ public record PostgresBackend(Connection connection) implements Backend {
   }
 
   @Override
-  public long markPublished(String table) throws SQLException {
-    return PostgresExpiry.of(connection, table).markPublished();
-  }
-
-  @Override
   public long cleanUp(String table, Duration retention) throws SQLException {
     return PostgresExpiry.of(connection, table).cleanUp(retention);
   }

@@ -74,11 +74,6 @@ public record StandardBackend(Sql sql) implements Backend {
   }
 
   @Override
-  public long markPublished(String table) {
-    return 0;
-  }
-
-  @Override
   public long cleanUp(String table, Duration retention) throws SQLException {
     return Expiry.cleanUp(sql, Table.outbox(table), retention);
   }

@@ -33,7 +33,7 @@ class BinaryPayloadsIT {
   }
 
   private void assertBinaryRejected() {
-    for (String mode : List.of("write", "append", "emit")) {
+    for (String mode : List.of("write", "append")) {
       assertRejected(BYTES.formatted(mode, "'\\x00'"), "does not accept binary");
       assertRejected(
           "SELECT outbox_%s_tombstone('order', '1', 'Deleted')".formatted(mode),
@@ -48,7 +48,7 @@ class BinaryPayloadsIT {
     database.run(
         "SELECT outbox_allow_binary()",
         BYTES.formatted("write", "'\\x00ff'"),
-        BYTES.formatted("emit", "'', '{\"content-type\": \"a/b\", \"x\": null}'"),
+        BYTES.formatted("write", "'', '{\"content-type\": \"a/b\", \"x\": null}'"),
         BYTES.formatted("append", "'a', NULL, content_type => 'c/d'"),
         "SELECT outbox_write_tombstone('order', '1', 'Deleted')");
 
@@ -62,7 +62,7 @@ class BinaryPayloadsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"write", "append", "emit"})
+  @ValueSource(strings = {"write", "append"})
   void should_keep_the_limits_of_json_events(String mode) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     database.run(CDC.formatted("outbox", true));
@@ -125,7 +125,7 @@ class BinaryPayloadsIT {
     SchemaScripts.ROLES.apply(database.admin());
     database.run(
         "SELECT outbox_create_partitioned('public', 'daily', 1), outbox_create('public', repeat('x', 56))",
-        "CREATE FUNCTION outbox_emit_bytes() RETURNS integer RETURN 7",
+        "CREATE FUNCTION outbox_write_to() RETURNS integer RETURN 7",
         "SELECT outbox_append('order', '1', 'Placed', '1')",
         "ALTER TABLE outbox DROP CONSTRAINT outbox_payload_size, ADD CONSTRAINT outbox_payload_size CHECK (octet_length(payload::text) <= 300)");
     String files =
@@ -138,7 +138,7 @@ class BinaryPayloadsIT {
     database.run("SELECT outbox_allow_binary(), outbox_allow_binary('daily')");
 
     assertThat(database.texts(files)).isEqualTo(before);
-    assertThat(database.texts("SELECT outbox_emit_bytes()")).containsExactly("7");
+    assertThat(database.texts("SELECT outbox_write_to()")).containsExactly("7");
     database.run("SELECT daily_append_tombstone('order', '1', 'Deleted')");
     database.run("SELECT outbox_create_partitions('daily', 3)");
     assertRejected(BYTES.formatted("write", "repeat('x', 301)::bytea"), "outbox_payload_size");

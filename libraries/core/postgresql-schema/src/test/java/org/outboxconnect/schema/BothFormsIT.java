@@ -111,7 +111,7 @@ class BothFormsIT {
   }
 
   private static String write(Connection writer, String form, Random random) throws SQLException {
-    String function = anyOf(random, "outbox_write", "outbox_append", "outbox_emit", "outbox_emit");
+    String function = anyOf(random, "outbox_write", "outbox_append", "outbox_write");
     Object[] event = {
       rarely(random, "order", "a b", "", null),
       anyOf(random, "a", "b", "ä 'ö' \"\\", rarely(random, "c", " ", null)),

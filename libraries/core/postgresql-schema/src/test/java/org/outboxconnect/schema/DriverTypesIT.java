@@ -63,7 +63,7 @@ class DriverTypesIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
+  @ValueSource(strings = {"outbox_write", "outbox_append"})
   void should_take_the_types_that_drivers_send(String function) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(18)) {
       SchemaScripts.ROLES.apply(database.admin());

@@ -74,7 +74,7 @@ class ExplicitTopicsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"write", "append", "emit"})
+  @ValueSource(strings = {"write", "append"})
   void should_keep_the_limits_of_other_events(String mode) throws SQLException {
     database = TestDatabase.withOutboxAndSlot(18);
     database.run(CDC.formatted("a"), WRITE.formatted(mode, "to_jsonb(repeat('x', 899998))", "'a'"));

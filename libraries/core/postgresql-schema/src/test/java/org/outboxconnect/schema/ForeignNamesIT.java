@@ -31,13 +31,13 @@ class ForeignNamesIT {
     try (TestDatabase database = TestDatabase.empty(18)) {
       database.run(
           "CREATE FUNCTION outbox_cleanup(age interval) RETURNS int RETURN 7",
-          "CREATE FUNCTION outbox_mark_published() RETURNS int RETURN 7",
+          "CREATE FUNCTION outbox_regenerate() RETURNS int RETURN 7",
           "CREATE FUNCTION outbox_cleanup() RETURNS int RETURN 7");
       Catalog before = Catalog.of(database);
 
       assertThatThrownBy(() -> migrate(database))
           .hasMessageContaining(
-              "your public.outbox_cleanup(interval), public.outbox_mark_published() would");
+              "your public.outbox_cleanup(interval), public.outbox_regenerate() would");
       assertThat(Catalog.of(database).differences(before)).isEmpty();
     }
   }

@@ -48,8 +48,7 @@ class HousekeeperRoleIT {
   void should_clean_up_the_rows_that_the_relay_has_marked() throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
       anEvent().callOne(database.admin(), "outbox_append");
-      assertThat(Sql.texts(scheduler, "SELECT outbox_mark_published(), outbox_cleanup('0')"))
-          .containsExactly("0|0");
+      assertThat(Sql.texts(scheduler, "SELECT outbox_cleanup('0')")).containsExactly("0");
       CdcRelay.deliver(database.admin());
 
       assertThat(Sql.texts(scheduler, "SELECT outbox_cleanup('0')")).containsExactly("1");
@@ -85,7 +84,6 @@ class HousekeeperRoleIT {
   @ValueSource(
       strings = {
         "SELECT outbox_cleanup('0')",
-        "SELECT outbox_mark_published()",
         "SELECT outbox_give_up_slots('outbox')",
         "SELECT * FROM outbox_baselines",
         "SELECT outbox_relay_obstacle()",

@@ -39,8 +39,7 @@ class HousekeepingTrapsIT {
 
     assertThat(CdcRelay.deliver(database.admin())).as("what the relay has seen").isEmpty();
 
-    assertThat(database.texts("SELECT outbox_mark_published(), outbox_cleanup('0')"))
-        .containsExactly("0|0");
+    assertThat(database.texts("SELECT outbox_cleanup('0')")).containsExactly("0");
     assertThat(database.texts(UNPUBLISHED)).hasSize(1);
   }
 

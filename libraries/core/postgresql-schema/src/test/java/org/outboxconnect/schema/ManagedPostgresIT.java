@@ -48,9 +48,8 @@ class ManagedPostgresIT {
             admin,
             "SELECT outbox_set_relay('%s')".formatted(relay),
             WRITE,
-            WRITE.replace("_write", "_emit"),
+            WRITE,
             WRITE.replace("_write", "_append"),
-            "SELECT outbox_mark_published()",
             "SELECT outbox_cleanup('7 days')");
       }
       assertThat(Sql.texts(admin, "SELECT count(*) FROM outbox")).containsExactly("12");

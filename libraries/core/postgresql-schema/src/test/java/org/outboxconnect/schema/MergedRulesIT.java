@@ -63,7 +63,7 @@ class MergedRulesIT extends DatabasePerTest {
     database.run("ALTER TABLE outbox RENAME CONSTRAINT %s TO ck_type".formatted(BLANK));
 
     assertRefused(database.admin(), INSERT.formatted(" ", "NULL"), BLANK);
-    assertRefused(database.admin(), "SELECT outbox_emit('a', 'a', ' ', '1'::jsonb)", BLANK);
+    assertRefused(database.admin(), "SELECT outbox_write('a', 'a', ' ', '1'::jsonb)", BLANK);
   }
 
   @Test

@@ -37,7 +37,7 @@ class MigrationLocksIT {
   /** What a service and a consumer do. The two outboxes are locked one after the other. */
   private static final List<String> WRITES =
       List.of(
-          "SELECT outbox_write('order', '1', 'Placed', '{}'), outbox_emit('order', '1', 'Paid', '{}')",
+          "SELECT outbox_write('order', '1', 'Placed', '{}'), outbox_write('order', '1', 'Paid', '{}')",
           "SELECT second_append('order', '1', 'Placed', '{}')",
           """
           SELECT inbox_record('billing', ARRAY[gen_random_uuid()]);

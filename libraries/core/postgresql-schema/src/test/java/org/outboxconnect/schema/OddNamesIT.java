@@ -58,15 +58,15 @@ class OddNamesIT {
         PUBLICATION.substring(1, PUBLICATION.length() - 1));
     database.run("ALTER PUBLICATION %s ADD TABLE %s".formatted(PUBLICATION, outbox));
 
-    for (String suffix : List.of("_write", "_append", "_emit")) {
+    for (String suffix : List.of("_write", "_append")) {
       String function = quoted(schema) + "." + quoted(table + suffix);
       Event.call(database.admin(), function, anEvent().withPayload("1"));
       anEvent().withPayload("2").callOne(database.admin(), function);
     }
 
     assertThat(database.texts("SELECT payload FROM %s ORDER BY position".formatted(outbox)))
-        .containsExactly("1", "2", "1", "2", "1", "2");
-    assertThat(Sql.texts(database.admin(), INSERTS, PUBLICATION)).hasSize(6);
+        .containsExactly("1", "2", "1", "2");
+    assertThat(Sql.texts(database.admin(), INSERTS, PUBLICATION)).hasSize(4);
     assertThat(database.texts("SELECT id FROM public.outbox")).isEmpty();
     assertThat(
             database.texts(

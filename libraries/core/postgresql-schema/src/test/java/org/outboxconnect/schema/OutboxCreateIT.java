@@ -98,7 +98,7 @@ class OutboxCreateIT {
 
     database.run("SELECT outbox_create('public', 'outbox', 'second')");
     Event.write(database.admin(), anEvent().withPayload("2"));
-    Event.call(database.admin(), "outbox_emit", anEvent().withPayload("3"));
+    Event.call(database.admin(), "outbox_write", anEvent().withPayload("3"));
     database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
     Event.write(database.admin(), anEvent().withPayload("4"));
 
@@ -118,7 +118,7 @@ class OutboxCreateIT {
         "DROP FUNCTION "
             + database
                 .texts(
-                    "SELECT string_agg(oid::regprocedure::text, ',') FROM pg_proc WHERE proname = 'outbox_emit'")
+                    "SELECT string_agg(oid::regprocedure::text, ',') FROM pg_proc WHERE proname = 'outbox_write'")
                 .get(0),
         "DROP ROLE IF EXISTS \"Next Migrator\"",
         "CREATE ROLE \"Next Migrator\" LOGIN IN ROLE outbox_owner");
@@ -128,7 +128,7 @@ class OutboxCreateIT {
 
     assertThat(
             database.texts(
-                "SELECT proowner::regrole, proacl FROM pg_proc WHERE proname = 'outbox_emit'"))
+                "SELECT proowner::regrole, proacl FROM pg_proc WHERE proname = 'outbox_write'"))
         .hasSize(5)
         .containsOnly("outbox_owner|{outbox_owner=X/outbox_owner}");
     database.run("DROP ROLE \"Next Migrator\"");
@@ -164,7 +164,7 @@ class OutboxCreateIT {
   }
 
   @Test
-  void should_append_and_emit_but_not_write_when_the_table_is_partitioned() throws Exception {
+  void should_append_but_not_write_when_the_table_is_partitioned() throws Exception {
     database.run(
         "CREATE TABLE events (LIKE outbox INCLUDING DEFAULTS INCLUDING IDENTITY INCLUDING"
             + " CONSTRAINTS) PARTITION BY RANGE (created_at)",
@@ -172,9 +172,8 @@ class OutboxCreateIT {
         "SELECT outbox_create('public', 'events')");
 
     assertThat(Event.call(database.admin(), "events_append", anEvent(), anEvent())).hasSize(2);
-    assertThat(Event.call(database.admin(), "events_emit", anEvent())).hasSize(1);
     assertThat(database.texts("SELECT 1 FROM pg_proc WHERE proname = 'events_write'")).isEmpty();
-    assertThat(database.texts("SELECT 1 FROM events")).hasSize(3);
+    assertThat(database.texts("SELECT 1 FROM events")).hasSize(2);
   }
 
   private void outboxWithSlot(String schema, String table, String slot, String publication)

@@ -105,8 +105,7 @@ class OutboxCreateRefusalsIT {
       delimiter = '|',
       value = {
         "taken_write(text, text, text, jsonb)",
-        "taken_append(uuid[], text[], text[], text[], text[], text[])",
-        "taken_emit()"
+        "taken_append(uuid[], text[], text[], text[], text[], text[])"
       })
   void should_not_replace_a_function_of_the_service_when_a_name_is_taken(String function)
       throws SQLException {

@@ -33,7 +33,7 @@ class PartitionHousekeepingIT extends DatabasePerTest {
   void should_drop_a_partition_once_the_relay_has_marked_its_rows(boolean isLost) throws Exception {
     CdcRelay.register(database.admin());
     outbox.insert("2025-01-01", false);
-    Event.call(database.admin(), "daily_emit", anEvent());
+    Event.call(database.admin(), "daily_append", anEvent());
     List<Map<String, String>> rows = DecodedInserts.next(database.admin());
     assertThat(outbox.drop("{outbox}"))
         .singleElement()

@@ -22,7 +22,7 @@ class PgUpgradeIT {
         SchemaScripts.ADMIN.apply(before);
         CdcRelay.register(before);
         Event.numbered(before, "outbox_write", IntStream.range(0, 25).toArray());
-        Event.numbered(before, "outbox_emit", IntStream.range(25, 50).toArray());
+        Event.numbered(before, "outbox_write", IntStream.range(25, 50).toArray());
         Sql.run(before, "SELECT outbox_beat()");
         Sql.run(
             before,

@@ -108,7 +108,7 @@ class ProviderRoleIT {
         Connection superuser =
             DriverManager.getConnection(server.jdbcUrl("shop"), server.user(), server.password())) {
       Event.call(service, schema + ".outbox_write", anEvent());
-      anEvent().callOne(service, schema + ".outbox_emit");
+      anEvent().callOne(service, schema + ".outbox_write");
       Event.call(service, schema + ".outbox_append", anEvent());
 
       assertThat(Sql.texts(superuser, "SELECT count(*) FROM %s.outbox".formatted(schema)))

@@ -53,7 +53,7 @@ class PublicationNameIT {
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
 
     Event.write(database.admin(), anEvent());
-    Event.call(database.admin(), "outbox_emit", anEvent());
+    Event.call(database.admin(), "outbox_write", anEvent());
 
     assertThat(database.texts("SELECT problem_code, pending_rows FROM outbox_status"))
         .containsExactly("publication_name|2");

@@ -85,7 +85,7 @@ class ReadmeIT {
     try (Connection service = login(server, "my_service", "change-me");
         Connection connector = login(server, "outbox_connector", "change-me");
         Connection watcher = login(server, "outbox_watcher", "change-me")) {
-      Event.call(service, "outbox_connect.outbox_emit", anEvent());
+      Event.call(service, "outbox_connect.outbox_write", anEvent());
       Event.call(service, "my_schema.my_table_write", anEvent());
       assertThatThrownBy(() -> Sql.run(service, emit)).hasMessageContaining("permission denied");
       assertThatThrownBy(() -> Sql.run(service, emit.replace("'{}'", "'{}'::bytea")))

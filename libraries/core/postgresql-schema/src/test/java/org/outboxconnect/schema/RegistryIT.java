@@ -45,7 +45,7 @@ class RegistryIT {
 
     SchemaScripts.ADMIN.apply(admin);
 
-    Event.numbered(admin, "events_emit", 1);
+    Event.numbered(admin, "events_append", 1);
     assertThat(database.texts("SELECT slot_name FROM pg_replication_slots ORDER BY 1"))
         .containsExactly("s_2_0", "s_2_1");
     assertThat(database.texts("SELECT pubname FROM pg_publication ORDER BY 1"))
@@ -70,7 +70,7 @@ class RegistryIT {
     CdcRelay.register(admin);
     database.run("SELECT outbox_polling_register('outbox')");
     CdcRelay.register(admin);
-    Event.numbered(admin, "outbox_emit", 1);
+    Event.numbered(admin, "outbox_write", 1);
     assertThat(database.texts("SELECT relay, problem FROM outbox_status").get(0))
         .startsWith("switching|")
         .contains("outbox_set_relay");
@@ -172,8 +172,8 @@ class RegistryIT {
 
     assertThat(
             database.texts(
-                "SELECT pending_rows, table_bytes = pg_total_relation_size('outbox'), fallback_rows, fallback_age FROM outbox_status"))
-        .containsExactly("12000|t|0|null");
+                "SELECT pending_rows, table_bytes = pg_total_relation_size('outbox') FROM outbox_status"))
+        .containsExactly("12000|t");
   }
 
   @Test

@@ -47,7 +47,7 @@ class RelayObstacleIT {
       throws SQLException {
     database.run(change);
     Event.write(database.admin(), anEvent());
-    Event.call(database.admin(), "outbox_emit", anEvent());
+    Event.call(database.admin(), "outbox_write", anEvent());
 
     assertThat(database.texts("SELECT 1 FROM outbox")).hasSize(2);
     assertThat(database.texts("SELECT outbox_relay_obstacle() IS NULL"))

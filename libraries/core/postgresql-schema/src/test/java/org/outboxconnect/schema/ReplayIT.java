@@ -56,7 +56,7 @@ class ReplayIT {
     DailyOutbox.create(database);
     database.run("SELECT outbox_set_relay('cdc', 'daily')");
     appendPublished("daily", 1);
-    database.run("SELECT daily_emit('order', '1', 'Paid', '2', id => id) FROM daily");
+    database.run("SELECT daily_append('order', '1', 'Paid', '2', id => id) FROM daily");
 
     database.run("UPDATE daily SET published_at = NULL WHERE payload = '1'");
 

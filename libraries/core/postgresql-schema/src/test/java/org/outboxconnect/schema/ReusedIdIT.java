@@ -34,7 +34,7 @@ class ReusedIdIT extends DatabasePerTest {
   private static final String RENAMED = "|f|%1$s|%1$s|b".formatted(ID);
 
   @ParameterizedTest
-  @EnumSource(names = {"WRITE", "WRITE_ONE", "EMIT", "EMIT_ONE"})
+  @EnumSource(names = {"WRITE", "WRITE_ONE"})
   void should_write_every_event_in_order_at_each_isolation_level(Way way) throws SQLException {
     for (String level : List.of("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")) {
       database.run("TRUNCATE outbox", "BEGIN ISOLATION LEVEL " + level);
@@ -146,19 +146,6 @@ class ReusedIdIT extends DatabasePerTest {
   }
 
   @Test
-  void should_write_every_event_into_a_partitioned_outbox() throws SQLException {
-    DailyOutbox.create(database);
-
-    database.run("BEGIN");
-    Event.call(database.admin(), "daily_emit", event(1), event(2));
-    event(3).callOne(database.admin(), "daily_emit");
-    database.run("COMMIT");
-
-    assertThat(database.texts(ROWS.formatted("daily")))
-        .containsExactly(1 + KEPT, 2 + RENAMED, 3 + RENAMED);
-  }
-
-  @Test
   void should_forward_every_event_of_an_adopted_table() throws SQLException {
     SchemaScripts.ADMIN.apply(database.admin());
     database.run(
@@ -178,13 +165,7 @@ class ReusedIdIT extends DatabasePerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "cdc, APPEND",
-    "cdc, APPEND_ONE",
-    "polling, WRITE",
-    "polling, WRITE_ONE",
-    "polling, EMIT"
-  })
+  @CsvSource({"cdc, APPEND", "cdc, APPEND_ONE", "polling, WRITE", "polling, WRITE_ONE"})
   void should_refuse_the_event_when_its_row_would_be_retained(String relay, Way way)
       throws SQLException {
     database.run("SELECT outbox_set_relay('%s')".formatted(relay));

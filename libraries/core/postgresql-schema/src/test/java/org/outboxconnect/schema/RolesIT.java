@@ -151,7 +151,7 @@ class RolesIT {
       for (String statement : ADMINISTRATION) {
         assertDenied(connector, statement);
       }
-      for (String function : List.of("write", "append", "emit")) {
+      for (String function : List.of("write", "append")) {
         assertDenied(connector, WRITE.replace("_write", "_" + function));
       }
       assertCopyDenied(connector, "COPY outbox FROM STDIN");
@@ -213,8 +213,8 @@ class RolesIT {
                 "SELECT DISTINCT proname FROM pg_proc WHERE proname LIKE 'outbox%' AND"
                     + " has_function_privilege('service', oid, 'EXECUTE') ORDER BY 1"))
         .filteredOn(name -> !name.equals("outbox_check_event"))
-        .hasSize(18)
-        .allMatch(name -> name.matches("outbox_(append|emit|write)(_bytes|_tombstone)?(_to)?"));
+        .hasSize(12)
+        .allMatch(name -> name.matches("outbox_(append|write)(_bytes|_tombstone)?(_to)?"));
   }
 
   @Test

@@ -2,6 +2,7 @@ package org.outboxconnect.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,8 +33,10 @@ class SchemaSourcesIT {
 
   /** The last outbox and inbox migration of each release. */
   private static final int[][] RELEASES = {
-    {4, 5}, {11, 6}, {14, 7}, {18, 7}, {19, 7}, {23, 7}, {28, 9}, {32, 10}
+    {4, 5}, {11, 6}, {14, 7}, {18, 7}, {19, 7}, {23, 7}, {28, 9}, {32, 10}, {38, 11}
   };
+
+  private static final String DROP_FUNCTIONS = Readme.text("schema/upgrade/drop_functions.sql");
 
   private static final Path WRITE_FUNCTIONS =
       Readme.ROOT.resolve("schema/generated/write_functions.sql");
@@ -42,6 +45,14 @@ class SchemaSourcesIT {
       -- The write functions of table public.outbox as outbox_regenerate creates them on PostgreSQL 19. For review
       -- only: do not run or edit this file. scripts/migration rewrites it.
       -- Each section after the first shows only the functions that no earlier section has.
+      """;
+
+  private static final String BASELINE_HEADER =
+      """
+      -- Flyway's baseline migration. In a new installation, Flyway runs this file instead of the migrations up to its version.
+      -- It ignores the file if the history already has a migration.
+      --
+      -- This is a frozen copy of schema/install/outbox.sql. Do not edit it.
       """;
 
   @BeforeAll
@@ -62,6 +73,7 @@ class SchemaSourcesIT {
       single.run(OUTBOX.installation(), INBOX.installation());
       migrate(chain, OUTBOX, 0, Integer.MAX_VALUE);
       migrate(chain, INBOX, 0, Integer.MAX_VALUE);
+      chain.run(DROP_FUNCTIONS);
       assertThat(Catalog.of(chain).differences(Catalog.of(single)))
           .as("The chain. " + HINT)
           .isEmpty();
@@ -77,6 +89,7 @@ class SchemaSourcesIT {
         migrate(upgraded, OUTBOX, release[0], Integer.MAX_VALUE);
         migrate(upgraded, INBOX, release[1], Integer.MAX_VALUE);
         SchemaScripts.ROLES.apply(upgraded.admin());
+        upgraded.run(DROP_FUNCTIONS);
 
         assertThat(Catalog.of(upgraded).differences(expected))
             .as("The upgrade from V" + release[0])
@@ -120,9 +133,21 @@ class SchemaSourcesIT {
               chain.database.texts(
                   "SELECT concat(kind, ' ', name, '(' || arguments || ')') FROM %s_installed_objects() WHERE num_nonnulls(relation, routine) = 1"
                       .formatted(part)))
-          .isEqualTo(
+          .containsExactlyInAnyOrderElementsOf(
               MigrationChain.sharedObjects(chain.database).stream().map(Object::toString).toList());
     }
+  }
+
+  /** The baseline follows the sources only until there is a later migration. */
+  @Test
+  void should_have_a_current_baseline_for_the_last_migration_if_any() throws Exception {
+    String name = "B%d__outbox_baseline.sql".formatted(MigrationChain.files(OUTBOX).size());
+    Path baseline = Readme.ROOT.resolve("schema/migrations/outbox/flyway").resolve(name);
+    assumeTrue(Files.exists(baseline), "the baseline is frozen");
+    String installation = OUTBOX.installation();
+
+    assertCurrent(
+        baseline, BASELINE_HEADER + installation.substring(installation.indexOf("\n\n") + 1));
   }
 
   @Test
@@ -136,7 +161,7 @@ class SchemaSourcesIT {
         parts.add("-- ===== After: " + change + "\n");
         database
             .texts(
-                "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_(write|append|emit)$' AND prokind = 'f'"
+                "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proname ~ '^outbox_(write|append)$' AND prokind = 'f'"
                     + " ORDER BY proname DESC, prosecdef DESC, pronargdefaults, oidvectortypes(proargtypes) COLLATE \"C\"")
             .stream()
             .map(function -> function.strip().replaceAll("(?m) +$", "") + ";\n")

@@ -123,7 +123,7 @@ class SearchPathIT {
 
       Event.write(attacker, anEvent(), anEvent());
       Event.call(attacker, "public.outbox_append", anEvent(), anEvent());
-      for (String suffix : List.of("write", "append", "emit")) {
+      for (String suffix : List.of("write", "append", "write")) {
         Sql.run(
             attacker,
             "SELECT public.outbox_%s('Order', '42', 'OrderPlaced', '1'::jsonb)".formatted(suffix));
@@ -145,8 +145,8 @@ class SearchPathIT {
     Event event = anEvent().withId(UUID.randomUUID());
     try (Connection attacker = database.connectAs("attacker")) {
       Sql.run(attacker, TRAPS);
-      Event.call(attacker, "public.outbox_emit", event, event);
-      event.callOne(attacker, "public.outbox_emit");
+      Event.call(attacker, "public.outbox_write", event, event);
+      event.callOne(attacker, "public.outbox_write");
 
       assertThat(Sql.texts(attacker, "SELECT id FROM pg_temp.outbox")).isEmpty();
     }
@@ -190,7 +190,7 @@ class SearchPathIT {
                 (regexp_replace(types, '\\mtext\\M', 'name', 'g')),
                 (regexp_replace(types, '\\m(name|regclass)\\M', 'text', 'g')),
                 (replace(types, 'regclass', 'oid'))) AS variant (other)
-              WHERE proname ~ '^outbox_' AND proname !~ '_(write|append|emit)$' AND other <> types
+              WHERE proname ~ '^outbox_' AND proname !~ '_(write|append)$' AND other <> types
               """)) {
         Sql.run(attacker, overload + TRAP);
       }
@@ -207,7 +207,6 @@ class SearchPathIT {
           "SELECT public.outbox_relay_report(NULL::regclass, 'outbox'::text, 1, 'x'::text, 1)",
           "SELECT public.outbox_clear_quarantine('public.outbox'::regclass)",
           "SELECT public.outbox_cdc_confirm('outbox'::text, '0/1'::pg_lsn)",
-          "SELECT public.outbox_mark_published(1, 'public.outbox'::regclass, NULL::name, NULL::name, 1)",
           "SELECT public.outbox_polling_register('public.outbox'::regclass)",
           "SELECT public.outbox_write('Order', '42', 'OrderPlaced', '1'::jsonb)",
           "SELECT public.outbox_cdc_baselines('outbox'::text, 'outbox'::text, true)",
@@ -252,7 +251,7 @@ class SearchPathIT {
     try (Connection attacker = database.connectAs("attacker")) {
       Sql.run(
           attacker,
-          "CREATE FUNCTION public.events_emit(uuid[], text[], text[], text[], text[], text[])"
+          "CREATE FUNCTION public.events_write(uuid[], text[], text[], text[], text[], text[])"
               + " RETURNS uuid[] LANGUAGE plpgsql SECURITY DEFINER AS $$-- Made by outbox_create; a"
               + " change is lost when it is called again.\nBEGIN RAISE 'trapped'; END $$");
     }
@@ -262,7 +261,7 @@ class SearchPathIT {
 
     assertThatThrownBy(() -> database.run("SELECT outbox_create('public', 'events')"))
         .hasMessageContaining(
-            "Function public.events_emit(uuid[],text[],text[],text[],text[],text[])")
+            "Function public.events_write(uuid[],text[],text[],text[],text[],text[])")
         .hasMessageContaining("or does not belong to ");
     assertThatThrownBy(() -> database.run("SELECT outbox_create('public', 'copies')"))
         .hasMessageContaining("public.copies exists and belongs to attacker");

@@ -41,7 +41,7 @@ class SerializableIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
+  @ValueSource(strings = {"outbox_write", "outbox_append"})
   void should_fail_no_transaction_when_pairs_write_at_once(String function) throws SQLException {
     int ofOne = failuresOf(connection -> Event.call(connection, function, anEvent()));
     int ofMore = failuresOf(connection -> Event.call(connection, function, anEvent(), anEvent()));

@@ -33,7 +33,7 @@ class SettlingIT extends DatabasePerTest {
     for (Way way : Way.values()) {
       way.send(database.admin(), anEvent().withPayload('"' + way.name() + '"'));
     }
-    assertThat(database.texts(ROWS)).hasSize(7).allMatch(row -> row.endsWith("|f"));
+    assertThat(database.texts(ROWS)).hasSize(5).allMatch(row -> row.endsWith("|f"));
 
     try (Connection relay = database.connectAs("outbox_relay")) {
       CdcRelay.settle(relay, "outbox", "public.outbox", DecodedInserts.next(database.admin()));
@@ -109,7 +109,7 @@ class SettlingIT extends DatabasePerTest {
     assertThat(CdcRelay.deliverFromTable(database.admin())).as("before the fault").isEmpty();
 
     database.run(fault);
-    Event.numbered(database.admin(), "outbox_emit", 3);
+    Event.numbered(database.admin(), "outbox_write", 3);
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
     assertThat(database.texts(ROWS)).containsExactly("2|t");
@@ -123,6 +123,6 @@ class SettlingIT extends DatabasePerTest {
       way.send(database.admin(), anEvent());
     }
 
-    assertThat(database.texts("SELECT transient FROM outbox")).hasSize(7).containsOnly("null");
+    assertThat(database.texts("SELECT transient FROM outbox")).hasSize(5).containsOnly("null");
   }
 }

@@ -73,7 +73,7 @@ class SilentLossIT {
   @ParameterizedTest
   @EnumSource(
       value = Way.class,
-      names = {"WRITE", "APPEND", "EMIT", "EMIT_ONE"})
+      names = {"WRITE", "APPEND", "WRITE_ONE"})
   void should_refuse_events_when_the_transaction_is_read_only(Way way) throws SQLException {
     try (Connection connection = database.connect()) {
       connection.setAutoCommit(false);
@@ -114,7 +114,7 @@ class SilentLossIT {
         "ALTER TABLE own ADD tenant text DEFAULT 'b' CONSTRAINT tenant_known CHECK (tenant = 'a')",
         "ALTER PUBLICATION outbox ADD TABLE own");
 
-    assertThatThrownBy(() -> anEvent().callOne(database.admin(), "own_emit"))
+    assertThatThrownBy(() -> anEvent().callOne(database.admin(), "own_write"))
         .hasMessageContaining("violates check constraint \"tenant_known\"");
   }
 
@@ -128,7 +128,7 @@ class SilentLossIT {
       }
       Sql.run(connection, "SELECT outbox_create('public', 'outbox')");
 
-      assertThat(anEvent().callOne(connection, "outbox_emit")).isNotNull();
+      assertThat(anEvent().callOne(connection, "outbox_write")).isNotNull();
       connection.rollback();
     }
   }

@@ -49,6 +49,7 @@ class UpgradeFromV4IT {
     database.administerOldVersion();
     database.upgrade(4);
     SchemaScripts.ADMIN.apply(database.admin());
+    database.run(Readme.text("schema/upgrade/drop_functions.sql"));
 
     assertThat(database.texts(CATALOG)).containsExactlyInAnyOrderElementsOf(fresh);
   }

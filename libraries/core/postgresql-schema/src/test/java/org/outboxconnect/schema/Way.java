@@ -9,9 +9,7 @@ enum Way {
   WRITE("outbox_write"),
   WRITE_ONE("outbox_write"),
   APPEND("outbox_append"),
-  APPEND_ONE("outbox_append"),
-  EMIT("outbox_emit"),
-  EMIT_ONE("outbox_emit");
+  APPEND_ONE("outbox_append");
 
   private final String function;
 
@@ -26,13 +24,13 @@ enum Way {
   /** Gives all events to the array form at once, to the others one by one. */
   void send(Connection connection, Event... events) throws SQLException {
     switch (this) {
-      case WRITE, APPEND, EMIT -> Event.call(connection, function, events);
+      case WRITE, APPEND -> Event.call(connection, function, events);
       case INSERT -> {
         for (Event event : events) {
           event.insert(connection);
         }
       }
-      case WRITE_ONE, APPEND_ONE, EMIT_ONE -> {
+      case WRITE_ONE, APPEND_ONE -> {
         for (Event event : events) {
           event.callOne(connection, function);
         }

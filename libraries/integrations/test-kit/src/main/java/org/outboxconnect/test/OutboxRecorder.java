@@ -57,11 +57,6 @@ public final class OutboxRecorder implements AutoCloseable {
     Session session = new Session(connection);
     OutboxTable found = OutboxTable.find(session, name);
     this.table = found.name();
-    if (found.emitsMessages()) {
-      throw new IllegalStateException(
-          "Cannot record the events of [%s]: its schema is older than version 37, and writes logical decoding messages, which bypass the table. [Hint: run outboxctl install]"
-              .formatted(table));
-    }
     found.allowAllEvents(session, timeout);
     this.feed = new TriggerFeed(session, found, timeout);
   }

@@ -14,17 +14,12 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  * @param name the table's name, schema-qualified and quoted for SQL
  * @param triggerFunction the name of the trigger function that notifies the recorder of inserted
  *     rows, also schema-qualified and quoted
- * @param emitsMessages whether the outbox writes events of the mode {@code WAL_MESSAGE} as logical
- *     decoding messages, which is possible before schema version 37
  */
-record OutboxTable(long oid, String name, String triggerFunction, boolean emitsMessages) {
+record OutboxTable(long oid, String name, String triggerFunction) {
 
   private static final String QUERY =
       """
-      SELECT class.oid, format('%I.%I', nspname, relname), format('%I.%I', nspname, relname || '_test_notify'),
-             current_setting('wal_level') = 'logical' AND EXISTS (
-               SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_emit'
-                 AND prosrc LIKE '%pg_logical_emit_message(%')
+      SELECT class.oid, format('%I.%I', nspname, relname), format('%I.%I', nspname, relname || '_test_notify')
       FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = relnamespace
       WHERE class.oid = to_regclass(?) AND
       """;
@@ -87,8 +82,7 @@ record OutboxTable(long oid, String name, String triggerFunction, boolean emitsM
       throws SQLException {
     return session.query(
         QUERY + condition,
-        row ->
-            new OutboxTable(row.getLong(1), row.getString(2), row.getString(3), row.getBoolean(4)),
+        row -> new OutboxTable(row.getLong(1), row.getString(2), row.getString(3)),
         PART.matcher(table).replaceAll("\"$1$2\""));
   }
 

@@ -124,7 +124,7 @@ class OutboxRecorderIT {
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource);
         Connection early = begin();
         Connection late = begin()) {
-      append(late, OutboxMode.WAL_MESSAGE, event("Second"));
+      append(late, OutboxMode.TRANSIENT, event("Second"));
       append(early, OutboxMode.RETAINED, event("First"));
       Savepoint savepoint = late.setSavepoint();
       for (OutboxMode mode : OutboxMode.values()) {
@@ -157,7 +157,7 @@ class OutboxRecorderIT {
     String headers = "{\"a\": \"b c\", \"n\": 1.50, \"none\": null}";
 
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource)) {
-      for (String function : List.of("outbox_write", "outbox_emit")) {
+      for (String function : List.of("outbox_write", "outbox_append")) {
         UUID id = UUID.randomUUID();
         String call = "SELECT %s('order', 'o 1', 'Big', ?::jsonb, ?::jsonb, ?)".formatted(function);
         value(call, "{\"text\":\"" + text + "\",\"n\":1.50}", headers, id);
@@ -173,7 +173,7 @@ class OutboxRecorderIT {
                     Map.of("a", "b c", "n", "1.50")));
         recorder.clear();
       }
-      value("SELECT outbox_emit('order', 'o-1', 'Null', 'null')");
+      value("SELECT outbox_write('order', 'o-1', 'Null', 'null')");
       assertThat(recorder.single("Null").payload()).isEqualTo("null");
     }
   }
@@ -190,7 +190,7 @@ class OutboxRecorderIT {
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource, schema + ".events");
         OutboxRecorder other = OutboxRecorder.start(dataSource)) {
       value("SELECT " + table + "_append('order', 'o-1', 'Own', '{}')");
-      commit(OutboxMode.WAL_MESSAGE, event("Other"));
+      commit(OutboxMode.TRANSIENT, event("Other"));
 
       assertThat(types(recorder.events())).containsExactly("Own");
       assertThat(types(other.events())).containsExactly("Other");
@@ -206,7 +206,7 @@ class OutboxRecorderIT {
     try (Connection connection = begin();
         OutboxRecorder recorder =
             OutboxRecorder.start(dataSource, "outbox", Duration.ofSeconds(1))) {
-      append(connection, OutboxMode.WAL_MESSAGE, event("Uncommitted"));
+      append(connection, OutboxMode.TRANSIENT, event("Uncommitted"));
 
       assertThatThrownBy(recorder::events)
           .isInstanceOf(AssertionError.class)
@@ -297,7 +297,7 @@ class OutboxRecorderIT {
     OutboxEvent deleted = order.id(UUID.randomUUID()).eventType("Deleted").tombstone().build();
 
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource)) {
-      commit(OutboxMode.WAL_MESSAGE, signed);
+      commit(OutboxMode.TRANSIENT, signed);
       commit(OutboxMode.TRANSIENT, deleted);
 
       assertThat(recorder.events())

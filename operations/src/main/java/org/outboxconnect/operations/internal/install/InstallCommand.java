@@ -247,6 +247,7 @@ public final class InstallCommand extends Subcommand {
     grantees.plan(plan, roles);
     monitor.plan(plan, roles, options.platform, printSql);
     relay.plan(plan, setup, roles);
+    setup.planObsoleteFunctions();
     return true;
   }
 

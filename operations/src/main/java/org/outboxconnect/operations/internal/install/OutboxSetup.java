@@ -29,6 +29,16 @@ final class OutboxSetup {
   static final String ROLES = "admin/1_roles.sql";
   private static final String PUBLICATION = "admin/2_publication.sql";
   private static final String SLOT = "admin/3_slot.sql";
+  private static final String DROP_FUNCTIONS = "upgrade/drop_functions.sql";
+
+  /** Looks for the functions that {@link #DROP_FUNCTIONS} drops, in a schema of any version. */
+  private static final String HAS_OBSOLETE_FUNCTIONS =
+      """
+      SELECT true FROM pg_proc, pg_namespace AS home WHERE nspname = ? AND (
+        pronamespace = home.oid AND proname = 'outbox_mark_published' AND proargnames = '{batch, outbox, slot, publication, shards}'
+        OR right(proname, 5) = '_emit' AND strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', nspname)) > 0)
+      LIMIT 1
+      """;
 
   final Target target;
   final Migrations migrations;
@@ -274,6 +284,18 @@ final class OutboxSetup {
           "The adoption is rehearsed only after the upgrade. To see its result first, run install without --adopt.");
     }
     adoption.plan(plan, target.planned().table());
+  }
+
+  /**
+   * Plans to drop the functions that only earlier releases call. A migration cannot do that,
+   * because the starter applies migrations while services of those releases are still running.
+   */
+  void planObsoleteFunctions() throws SQLException {
+    if (migrations.installed() > 0 && database.holds(HAS_OBSOLETE_FUNCTIONS, migrations.schema())) {
+      plan.sql(
+          "Drop the obsolete functions outbox_mark_published and <table>_emit, after which writes in the mode WAL_MESSAGE fail",
+          Sql.files(home, DROP_FUNCTIONS));
+    }
   }
 
   /** Whether only {@code outboxctl recover} can continue, by replacing the publication. */

@@ -24,7 +24,6 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.SchemaPart;
 import picocli.CommandLine.Command;
@@ -110,6 +109,7 @@ public final class UninstallCommand extends Subcommand {
     } else if (inboxOnly) {
       planInbox(plan, context.database(), migrations);
     } else {
+      Registry.requireConverted(context.database());
       planOutbox(plan, control, migrations);
     }
     if (discard && !plan.isEmpty()) {
@@ -178,9 +178,6 @@ public final class UninstallCommand extends Subcommand {
       plan.step(
           "Stop connector " + String.join(", ", connectors),
           () -> stop(control, connectors, running, owning, undelivered));
-    }
-    if (!discard && !Registry.isConverted(database)) {
-      planEndOfMessages(plan, owning);
     }
     List<String> tables = outboxes.stream().map(Outbox::table).toList();
     List<String> locked = new ArrayList<>(database.texts(ADOPTED));
@@ -304,15 +301,10 @@ public final class UninstallCommand extends Subcommand {
         continue;
       }
       String other = database.text(SHARED, outbox.publications().get(0));
-      String obstacle = database.text("SELECT outbox_relay_obstacle(?::regclass)", outbox.table());
       if (other != null) {
         throw CommandException.refused(
             "The installation in schema [%s] shares slot [%s]".formatted(other, outbox.slot()),
             "move its outboxes to a slot of their own first");
-      } else if (obstacle != null && !discard && !Registry.isConverted(database)) {
-        throw CommandException.refused(
-            "Events may be undelivered, because " + obstacle,
-            "run `outboxctl install` and let the relay catch up, or give them up with --discard-undelivered");
       }
       found.add(outbox);
     }
@@ -392,28 +384,5 @@ public final class UninstallCommand extends Subcommand {
       running.forEach(control::resume);
     }
     Undelivered.requireNone(events, CATCH_UP);
-  }
-
-  /**
-   * Plans to make the writers of a schema before V37 write rows instead of logical decoding
-   * messages. No lock keeps a writer of messages out, so the last check could miss its event.
-   */
-  private static void planEndOfMessages(Plan plan, List<Outbox> withSlots) throws SQLException {
-    for (Outbox outbox : withSlots) {
-      if (plan.context()
-          .database()
-          .holds(
-              "SELECT messages_until > now() FROM outbox_registry WHERE outbox_table = ?::regclass",
-              outbox.table())) {
-        plan.sql(
-            "Stop the writers of %s from emitting logical decoding messages, and wait for open transactions"
-                .formatted(outbox.table()),
-            List.of(
-                "SELECT outbox_set_relay(%s::text, false, %s::regclass)"
-                    .formatted(Sql.literal(outbox.relay()), Sql.literal(outbox.table())),
-                "SELECT outbox_await_transactions(%s::text)"
-                    .formatted(Sql.literal(outbox.slots().get(0)))));
-      }
-    }
   }
 }

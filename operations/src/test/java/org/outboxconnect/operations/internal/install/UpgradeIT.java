@@ -126,7 +126,7 @@ class UpgradeIT {
 
   @Test
   void should_name_install_in_the_commands_that_need_the_conversion() throws Exception {
-    for (String command : List.of("spill", "drop-slot", "recover")) {
+    for (String command : List.of("spill", "drop-slot", "recover", "uninstall")) {
       assertThat(shop.ctl().withoutConnect().run(command, "--yes").exits(1).err())
           .contains("older than V37", "outboxctl install");
     }
@@ -144,20 +144,5 @@ class UpgradeIT {
 
     assertThat(shop.texts("SELECT concat(pending_rows, problem) FROM outbox_status"))
         .containsExactly("1");
-  }
-
-  @Test
-  void should_uninstall_without_an_upgrade_once_the_slot_is_empty() throws Exception {
-    shop.run(
-        "SELECT outbox_set_relay('cdc', messages => true)",
-        "SELECT outbox_emit('order', 'a', 'Placed', '1')");
-    Ctl alone = shop.ctl().withoutConnect();
-    assertThat(alone.run("uninstall", "--yes").exits(1).err())
-        .contains("1 event(s) are undelivered");
-
-    shop.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
-    alone.run("uninstall", "--yes").exits(0);
-
-    assertThat(shop.texts(InstallIT.LEFTOVERS)).isEmpty();
   }
 }

@@ -46,7 +46,7 @@ class OverloadsIT {
               (SELECT name FROM unnest(proargnames, coalesce(proargmodes, '{}')) WITH ORDINALITY AS all_modes (name, mode, place)
                WHERE mode IS NULL OR mode IN ('i', 'b') ORDER BY place OFFSET number - 1 LIMIT 1) AS name
             FROM pg_proc, unnest(proargtypes::regtype[]) WITH ORDINALITY AS argument (type, number)
-            WHERE pronamespace = 'public'::regnamespace AND proname ~ '^(out|in)box_' AND proname !~ '^outbox_(write|append|emit)')
+            WHERE pronamespace = 'public'::regnamespace AND proname ~ '^(out|in)box_' AND proname !~ '^outbox_(write|append)')
           SELECT format('CREATE FUNCTION public.%I(%s) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RAISE %L, %1$L; END $$', changed.proname, (
               SELECT string_agg(
                   format('%I %s%s', name, CASE number WHEN changed.number THEN other ELSE type END,
@@ -178,7 +178,6 @@ class OverloadsIT {
     assertThat(shop.ctl().run("cleanup", "--yes").exits(1).err()).contains("topics are unknown");
     shop.ctl().run("audit");
     shop.ctl().run("replay", "--yes", "--aggregate-type", shop.name());
-    OutboxHousekeeping.of(shop.dataSource()).markPublished();
     OutboxHousekeeping.of(shop.dataSource()).cleanUp();
   }
 

@@ -78,7 +78,7 @@ class DiscoveryIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"outbox_write", "outbox_append", "outbox_emit"})
+  @ValueSource(strings = {"outbox_write", "outbox_append"})
   void should_know_at_the_first_poll_how_long_the_relay_has_been_stopped(String function)
       throws Exception {
     sql("SELECT outbox_set_relay('cdc')");

@@ -106,7 +106,7 @@ class BinaryPayloadsIT {
     awaitAccepted();
     String prefix = polling ? "polled-" : "streamed-";
 
-    for (String mode : List.of("write", "emit", "append")) {
+    for (String mode : List.of("write", "append")) {
       write(mode, prefix + mode, values(mode.hashCode()));
       assertArrives(prefix + mode, values(mode.hashCode()));
     }

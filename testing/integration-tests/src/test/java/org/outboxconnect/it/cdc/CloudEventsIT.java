@@ -34,7 +34,7 @@ class CloudEventsIT {
             .with("transforms.guard.on.violation", "quarantine"));
     PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
     assertReadable("write");
-    assertReadable("emit");
+    assertReadable("append");
     assertGuardCountsTheSubject();
 
     PIPELINE.removeRelay();
@@ -101,7 +101,7 @@ class CloudEventsIT {
   private static void assertGuardCountsTheSubject() throws SQLException {
     PIPELINE.run(
         "SELECT outbox_write('large', repeat('k', 2500), 'Placed', '1')",
-        "SELECT outbox_emit('large', repeat('k', 2500), 'Placed', '1')");
+        "SELECT outbox_append('large', repeat('k', 2500), 'Placed', '1')");
     try (TopicReader reader = PIPELINE.reader("outbox.quarantine")) {
       assertThat(reader.await(2))
           .allSatisfy(record ->

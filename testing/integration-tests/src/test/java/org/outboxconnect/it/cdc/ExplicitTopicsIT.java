@@ -82,7 +82,7 @@ class ExplicitTopicsIT {
           '{"topic": "%s", "timestamp": %d, "headers": [], "value": null}',
           '{"__connect.outbox.payload": "bytes", "__outbox.sentAt": %s}')
         """;
-    for (String function : List.of("write", "emit", "append")) {
+    for (String function : List.of("write", "write", "append")) {
       PIPELINE.run(call.formatted(function, topic, daysAgo, "\"" + daysAgo + "\""));
     }
     PIPELINE.run(
@@ -138,7 +138,7 @@ class ExplicitTopicsIT {
     PIPELINE.run(
         "SELECT outbox_write('a', 'k', 'E', '{\"topic\": \"connect-offsets\", \"value\": null}', '{\"__connect.outbox.payload\": \"bytes\"}')");
     write(
-        OutboxMode.WAL_MESSAGE,
+        OutboxMode.TRANSIENT,
         RecordComparison.eventsOf(List.of(new ProducerRecord<>(prefix + "-raw", 3, null, null))));
 
     try (TopicReader quarantine = PIPELINE.reader("quarantine-" + prefix)) {

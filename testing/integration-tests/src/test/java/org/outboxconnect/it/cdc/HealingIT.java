@@ -142,7 +142,7 @@ class HealingIT {
   private static void requireHealing(CdcPipeline pipeline, SlotFault fault, int slots)
       throws Exception {
     String type = fault.name();
-    try (CountingWriters writers = new CountingWriters(pipeline, type, "write", "append", "emit");
+    try (CountingWriters writers = new CountingWriters(pipeline, type, "write", "append");
         TopicReader reader = pipeline.reader(type + ".events")) {
       reader.await(10);
 

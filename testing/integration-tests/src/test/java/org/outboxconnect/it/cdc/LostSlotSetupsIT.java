@@ -30,7 +30,7 @@ class LostSlotSetupsIT {
   class With_one_slot {
 
     /** Written by {@link #writeEveryKind}. */
-    private static final int KINDS = 14;
+    private static final int KINDS = 12;
 
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
@@ -101,7 +101,7 @@ class LostSlotSetupsIT {
     }
 
     private static void writeEveryKind(String type) throws Exception {
-      for (String mode : List.of("write", "append", "emit")) {
+      for (String mode : List.of("write", "append")) {
         PIPELINE.run(
             "SELECT outbox_%1$s('%2$s', '%1$s', 'Made', '{\"t\": \"ä€😀\"}', '{\"größe\": \"1\"}')"
                 .formatted(mode, type),

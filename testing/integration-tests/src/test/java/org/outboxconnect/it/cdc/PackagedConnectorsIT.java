@@ -78,7 +78,6 @@ class PackagedConnectorsIT {
     @ParameterizedTest
     @CsvSource({
       "outbox-cdc.json, outbox_write, Balanced",
-      "outbox-cdc.json, outbox_emit, EmittedAsRow",
       "outbox-cdc-low-latency.json, outbox_write, Fast",
       "outbox-cdc-high-throughput.json, outbox_write, Many",
       "outbox-cdc.json, outbox_daily_append, Daily",

@@ -51,7 +51,7 @@ class ParkingSetupsIT {
       PIPELINE.create(parking.connector("outbox-cdc.json").with("reader", reader));
       PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
 
-      for (String mode : List.of("write", "append", "emit")) {
+      for (String mode : List.of("write", "append")) {
         parking.requireOrderAroundInvalidEvent(reader + "-" + mode, "outbox_" + mode);
       }
 

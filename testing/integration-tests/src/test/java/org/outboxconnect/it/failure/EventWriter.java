@@ -91,8 +91,7 @@ final class EventWriter implements AutoCloseable {
     OutboxMode next =
         switch (mode) {
           case TRANSIENT -> OutboxMode.RETAINED;
-          case RETAINED -> OutboxMode.WAL_MESSAGE;
-          case WAL_MESSAGE -> OutboxMode.TRANSIENT;
+          case RETAINED -> OutboxMode.TRANSIENT;
         };
     mode = next;
     return next;

@@ -132,8 +132,8 @@ class LongRelayOutageIT {
       while (isWriting) {
         int number = written.get();
         statement.execute(
-            "SELECT outbox_%s('%s', 'k%d', 'Made', '%d')"
-                .formatted(number % 3 == 0 ? "emit" : "write", type, number % KEYS, number));
+            "SELECT outbox_write('%s', 'k%d', 'Made', '%d')"
+                .formatted(type, number % KEYS, number));
         written.incrementAndGet();
         statement.execute("SELECT pg_sleep(0.02)");
       }

@@ -90,7 +90,7 @@ enum OperatorAction implements Fault {
       String setting = "-c outbox.table_name=" + table;
       pipeline.run("SELECT outbox_create('sales', '%s')".formatted(table));
       operator.psql(setting, "admin/1_roles.sql");
-      write(scenario, table, OutboxMode.TRANSIENT, OutboxMode.WAL_MESSAGE);
+      write(scenario, table, OutboxMode.TRANSIENT, OutboxMode.TRANSIENT);
       assertThat(operator.status("problem", table)).contains("does not publish");
       operator.psql(setting, "admin/2_publication.sql", "admin/3_slot.sql");
       write(scenario, table, OutboxMode.values());

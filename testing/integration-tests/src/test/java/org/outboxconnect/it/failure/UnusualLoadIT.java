@@ -33,7 +33,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 class UnusualLoadIT {
 
   private static final List<OutboxMode> ALL_MODES =
-      List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED, OutboxMode.WAL_MESSAGE);
+      List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);
   private static final int TRANSACTIONS = 500;
   private static final int WIDTH = 40;
   private static final int HUGE = 200_000;

@@ -2,10 +2,10 @@ package org.outboxconnect.it.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
+import static org.outboxconnect.it.monitor.WatchedOutbox.GUARDED;
 import static org.outboxconnect.it.monitor.WatchedOutbox.MODES;
 import static org.outboxconnect.it.monitor.WatchedOutbox.POLLING;
 import static org.outboxconnect.it.monitor.WatchedOutbox.SILENT;
-import static org.outboxconnect.it.monitor.WatchedOutbox.WAL_MESSAGE;
 
 import java.io.IOException;
 import java.sql.SQLException;
@@ -161,23 +161,23 @@ class StalledOutboxIT {
 
   @Test
   void should_report_an_event_that_fails_the_guard_and_then_its_quarantine() throws Exception {
-    ConnectorFile strict = CONNECTORS.get(WAL_MESSAGE);
+    ConnectorFile strict = CONNECTORS.get(GUARDED);
     try (Receiver webhook = new Receiver();
         MonitorProgram monitor = start(webhook)) {
       String id =
-          PIPELINE.texts("SELECT messages_emit('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
+          PIPELINE.texts("SELECT guarded_write('unlisted', 'u-1', 'Made', '{}'::jsonb)").get(0);
       Receiver.Alert error =
-          webhook.await("the error", GENEROUS, alert -> alert.fires("publish_errors", WAL_MESSAGE));
+          webhook.await("the error", GENEROUS, alert -> alert.fires("publish_errors", GUARDED));
       assertThat(error.text("/cause")).contains(id, "OutboxGuard");
 
       PIPELINE.rest().put(strict.with("transforms.guard.on.violation", "quarantine"));
       webhook.await(
-          "the quarantine", GENEROUS, alert -> alert.fires("events_quarantined", WAL_MESSAGE));
-      assertThat(value(monitor, "outbox_table_publish_errors_total", "table=\"messages\""))
+          "the quarantine", GENEROUS, alert -> alert.fires("events_quarantined", GUARDED));
+      assertThat(value(monitor, "outbox_table_publish_errors_total", "table=\"guarded\""))
           .isEqualTo(1);
       assertThat(
               PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE quarantined_events > 0"))
-          .containsExactly("sales.messages");
+          .containsExactly("sales.guarded");
     }
   }
 

@@ -21,14 +21,13 @@ record WatchedOutbox(String name, String function, String preset) {
 
   static final WatchedOutbox TRANSIENT = new WatchedOutbox("outbox", "write", "outbox-cdc.json");
   static final WatchedOutbox RETAINED = new WatchedOutbox("retained", "append", "outbox-cdc.json");
-  static final WatchedOutbox WAL_MESSAGE = new WatchedOutbox("messages", "emit", "outbox-cdc.json");
+  static final WatchedOutbox GUARDED = new WatchedOutbox("guarded", "write", "outbox-cdc.json");
   static final WatchedOutbox POLLING = new WatchedOutbox("polled", "append", POLLING_PRESET);
 
   /** Gets five transient events after its relay has stopped, and no others. */
   static final WatchedOutbox SILENT = new WatchedOutbox("silent", "write", "outbox-cdc.json");
 
-  static final List<WatchedOutbox> MODES =
-      List.of(TRANSIENT, RETAINED, WAL_MESSAGE, SILENT, POLLING);
+  static final List<WatchedOutbox> MODES = List.of(TRANSIENT, RETAINED, GUARDED, SILENT, POLLING);
 
   boolean isPolled() {
     return preset.equals(POLLING_PRESET);

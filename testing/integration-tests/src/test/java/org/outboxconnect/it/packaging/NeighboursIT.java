@@ -124,7 +124,7 @@ class NeighboursIT {
     worker.rest().create(cdc());
     worker.rest().create(polling());
     worker.rest().awaitRunning("outbox", TIMEOUT);
-    write(SHOP, "outbox_emit", "order", 1, 10);
+    write(SHOP, "outbox_write", "order", 1, 10);
     write(SHOP, "outbox_write", "order", 11, 20);
     write(BILLING, "outbox_append", "invoice", 1, 20);
 

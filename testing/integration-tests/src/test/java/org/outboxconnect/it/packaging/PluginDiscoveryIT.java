@@ -72,7 +72,6 @@ class PluginDiscoveryIT {
         .contains(
             new FoundPlugin(HEADERS, OURS, place),
             new FoundPlugin(SMT + "OutboxGuard", OURS, place),
-            new FoundPlugin(SMT + "OutboxMessage", OURS, place),
             new FoundPlugin(SMT + "OutboxRecord", OURS, place),
             new FoundPlugin(SMT + "IsOutboxInsert", OURS, place),
             new FoundPlugin(CONNECTOR, DEBEZIUM, place),

@@ -43,7 +43,6 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.client.MissingSchemaException;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.consumer.DeadLetters;
 import org.outboxconnect.client.consumer.InboxConsumer;
@@ -164,12 +163,6 @@ abstract class AnySqlDatabaseIT {
   @Tag("extended")
   void should_refuse_what_needs_postgresql_or_does_not_exist() throws Exception {
     try (Connection connection = database.begin("")) {
-      assertThatThrownBy(() ->
-              OutboxWriter.builder()
-                  .mode(OutboxMode.WAL_MESSAGE)
-                  .build()
-                  .append(connection, event("a", "1")))
-          .hasMessageContaining("needs PostgreSQL");
       assertThatThrownBy(() ->
               OutboxWriter.builder()
                   .lockAggregates(true)

@@ -26,9 +26,7 @@ public final class Chain {
 
   public Chain(Map<String, String> settings) {
     this.connector = new ConnectorModel(settings);
-    // OutboxMessage changes no record, so its place in the chain does not matter.
-    this.smts =
-        connector.transforms().stream().filter(smt -> !smt.type().equals("OutboxMessage")).toList();
+    this.smts = connector.transforms();
   }
 
   /**

@@ -139,11 +139,6 @@ public final class OwnedSettings {
               "after a restart, this connector sends again what the slot has not confirmed",
               remedy));
     }
-    if (connector.transform("OutboxMessage").isPresent()) {
-      problems.add(
-          new Problem(
-              "transforms", "the one-table setup relays no messages for OutboxMessage", remedy));
-    }
     return problems;
   }
 

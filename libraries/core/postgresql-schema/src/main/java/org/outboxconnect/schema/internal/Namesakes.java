@@ -98,6 +98,9 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
     if (installed < LAST_TO_NEED_WRITERS) {
       unique.addAll(WRITERS);
     }
+    if (installed == 0) {
+      unique.remove("outbox_emit"); // Only the migrations generate it.
+    }
     return foreign().stream()
         .filter(object ->
             missing.stream().anyMatch(object::blocks)

@@ -47,14 +47,6 @@ public record PostgresExpiry(
   }
 
   /**
-   * Sets {@code published_at} on the {@code RETAINED} rows that a CDC relay has delivered, and
-   * returns their number. From schema version 37 on, the relay marks them, and the result is 0.
-   */
-  public long markPublished() throws SQLException {
-    return repeat("SELECT %s.outbox_mark_published(outbox => ?::regclass)", table);
-  }
-
-  /**
    * Deletes expired rows and returns their number. For a partitioned outbox, it instead creates new
    * partitions, drops expired ones, and returns 0.
    */
@@ -66,16 +58,11 @@ public record PostgresExpiry(
     }
     Queries.run(
         connection, "SELECT %s.outbox_create_partitions(?::regclass)".formatted(home), table);
-    // Before schema version 37, a partition must stay until these slots have passed it.
-    String slots =
-        "SELECT ARRAY(SELECT slot_name FROM %s.outbox_shards WHERE outbox_table = ?::regclass AND relay <> 'polling')::text"
-            .formatted(home);
     Queries.run(
         connection,
-        "CALL %s.outbox_drop_partitions(?::regclass, ?::interval, ?::name[])".formatted(home),
+        "CALL %s.outbox_drop_partitions(?::regclass, ?::interval, '{}'::name[])".formatted(home),
         table,
-        retention.toString(),
-        Queries.query(connection, slots, row -> row.getString(1), table).get(0));
+        retention.toString());
     return 0;
   }
 

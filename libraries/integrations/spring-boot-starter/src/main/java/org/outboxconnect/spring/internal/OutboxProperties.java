@@ -15,7 +15,7 @@ public class OutboxProperties {
 
   private static final Pattern NAME_PART = Pattern.compile("(?:\"[^\"]*\")+|[^.]+");
 
-  /** How PostgreSQL stores events. The other stores always keep them, and refuse wal-message. */
+  /** How PostgreSQL stores events. The other stores always keep them. */
   private OutboxMode mode = OutboxMode.TRANSIENT;
 
   /**

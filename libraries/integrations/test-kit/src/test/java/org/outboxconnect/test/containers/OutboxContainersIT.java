@@ -36,7 +36,7 @@ class OutboxContainersIT {
           commit(containers, mode);
         }
 
-        assertThat(read(containers, "order.events", 3))
+        assertThat(read(containers, "order.events", 2))
             .zipSatisfy(recorder.events(), OutboxContainersIT::assertSame);
       }
     }

@@ -34,7 +34,7 @@ class PendingRowsIT {
           + " FROM generate_series(1, %d)";
 
   @ParameterizedTest
-  @CsvSource({"TRANSIENT, outbox_write", "CDC, outbox_emit"})
+  @CsvSource({"TRANSIENT, outbox_write", "CDC, outbox_append"})
   void should_know_count_and_age_of_pending_rows_while_the_slot_is_missing(
       OutboxMode mode, String function) throws Exception {
     try (WorkFolder work = WorkFolder.create();

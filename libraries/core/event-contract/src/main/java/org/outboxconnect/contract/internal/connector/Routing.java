@@ -14,7 +14,7 @@ record Routing(ConnectorModel connector) {
 
   private static final String GUARD = "OutboxGuard";
   private static final List<String> KNOWN =
-      List.of("OutboxMessage", GUARD, "OutboxHeaders", Plugin.ROUTER, "OutboxRecord");
+      List.of(GUARD, "OutboxHeaders", Plugin.ROUTER, "OutboxRecord");
 
   Optional<String> parkingObstacle() {
     if (connector.isDebezium()) {

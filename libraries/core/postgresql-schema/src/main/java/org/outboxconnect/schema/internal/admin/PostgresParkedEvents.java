@@ -229,11 +229,12 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
             outbox));
   }
 
+  /** Returns nothing before V37, which adds {@code outbox_count_pending}. */
   @Override
   public Optional<PendingEvents> pending() {
     return database.call(() ->
         database.holds(
-            "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
+            "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE') AND to_regprocedure('outbox_count_pending(regclass)') IS NOT NULL"))
         ? Optional.of(new PostgresPendingEvents(database, outbox))
         : Optional.empty();
   }

@@ -123,7 +123,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static Pending eventOf(ResultSet row) throws SQLException {
     return new Pending(
         row.getString(1),
-        state(row.getString(3)),
+        State.valueOf(row.getString(3).toUpperCase(Locale.ROOT)),
         row.getString(4),
         String.valueOf(row.getLong(5)),
         row.getString(6),
@@ -179,12 +179,5 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
       characters = 0;
       return total;
     }
-  }
-
-  /**
-   * Converts a state. A schema before V37 can also report spilled events, which wait for the relay.
-   */
-  private static State state(String name) {
-    return name.equals("spilled") ? State.QUEUED : State.valueOf(name.toUpperCase(Locale.ROOT));
   }
 }

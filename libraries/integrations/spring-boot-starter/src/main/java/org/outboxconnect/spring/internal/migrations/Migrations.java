@@ -14,7 +14,6 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
@@ -184,9 +183,9 @@ public final class Migrations implements InitializingBean {
   }
 
   private void migrateOtherDatabase() {
-    if (properties.getMode() == OutboxMode.WAL_MESSAGE || properties.isLockAggregates()) {
+    if (properties.isLockAggregates()) {
       throw new IllegalStateException(
-          "outbox.mode=wal-message and outbox.lock-aggregates need PostgreSQL. [Hint: remove them, in tests with a profile]");
+          "outbox.lock-aggregates needs PostgreSQL. [Hint: remove it, in tests with a profile]");
     }
     if (properties.getMigrations().isEnabled() && properties.getMigrations().isOutbox()) {
       try {

@@ -45,8 +45,6 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties(OutboxProperties.class)
 public final class OperationsAutoConfiguration {
 
-  private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
-
   /**
    * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway
    * has run. In the opposite order, Flyway would find a schema with tables but without a Flyway
@@ -125,10 +123,6 @@ public final class OperationsAutoConfiguration {
           OutboxHousekeeping.of(dataSource)
               .table(properties.getTable())
               .retention(properties.getHousekeeping().getRetention());
-      jobs.add(
-          new Job(
-              interval.compareTo(MARK_INTERVAL) < 0 ? interval : MARK_INTERVAL,
-              new Task("marking " + properties.getTable(), outbox::markPublished)));
       jobs.add(new Job(interval, new Task("cleanup of " + properties.getTable(), outbox::cleanUp)));
     }
     return new HousekeepingScheduler(dataSource, jobs);

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.client.OutboxHousekeeping;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
@@ -61,25 +60,9 @@ class RefusedMigrationIT {
       assertThat(log).containsSubsequence(REFUSED, "outboxctl install");
       assertThat(number("SELECT outbox_installed_version()")).isEqualTo(36);
       assertThat(number(INSERTS_IN_SLOT)).isOne();
-      requireMarkingOfDeliveredRows();
     } finally {
       jdbc.execute("SELECT pg_drop_replication_slot('refused')");
     }
-  }
-
-  /** Before version 37, the housekeeping marks the rows, and the relay does not. */
-  private void requireMarkingOfDeliveredRows() throws SQLException {
-    OutboxHousekeeping housekeeping = OutboxHousekeeping.of(database.dataSource());
-    housekeeping.markPublished(); // It will mark only the rows that are written after this call.
-    jdbc.execute("SELECT outbox_append('order', 'retained', 'Placed', '{}')");
-    for (int call = 0; call < 3; call++) {
-      housekeeping.markPublished();
-      jdbc.execute("CHECKPOINT");
-      jdbc.execute("SELECT pg_replication_slot_advance('refused', pg_current_wal_lsn())");
-    }
-
-    assertThat(number("SELECT count(published_at) FROM outbox WHERE aggregate_id = 'retained'"))
-        .isOne();
   }
 
   @Test
