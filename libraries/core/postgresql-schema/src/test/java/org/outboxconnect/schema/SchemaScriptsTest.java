@@ -25,6 +25,7 @@ class SchemaScriptsTest {
   private static List<Script> filesOf(String folder) throws IOException {
     try (Stream<Path> files = Files.list(FOLDER.resolve(folder))) {
       return files
+          .filter(Files::isRegularFile)
           .map(SchemaScriptsTest::script)
           .sorted(
               Comparator.comparingInt(

@@ -38,6 +38,31 @@ class SchemaToolsIT {
     }
   }
 
+  /** The guide's baselineOnMigrate writes an entry of its own only if the schema is not empty. */
+  @ParameterizedTest(name = "empty schema: {0}")
+  @ValueSource(booleans = {true, false})
+  void should_let_flyway_install_with_the_baseline(boolean isEmpty) throws Exception {
+    try (TestDatabase database = TestDatabase.empty(18)) {
+      if (!isEmpty) {
+        database.run(
+            "CREATE TABLE outbox_copies (note text)", "GRANT SELECT ON outbox_copies TO PUBLIC");
+      }
+      String own = "SELECT oid, relowner, relacl FROM pg_class WHERE relname = 'outbox_copies'";
+      List<String> before = database.texts(own);
+
+      MigrationTool.FLYWAY.migrate(
+          database, database.server().user(), database.server().password(), "public");
+
+      assertThat(database.texts("SELECT type FROM outbox_schema_history ORDER BY installed_rank"))
+          .startsWith("SQL_BASELINE");
+      assertThat(
+              database.texts(
+                  "SELECT outbox_installed_version(), to_regproc('outbox_mark_published')"))
+          .containsExactly(SchemaScripts.OUTBOX.scripts().size() + "|null");
+      assertThat(database.texts(own)).isEqualTo(before);
+    }
+  }
+
   @Test
   @RequiredTool("psql")
   void should_fail_and_change_nothing_when_psql_runs_a_migration_twice() throws Exception {

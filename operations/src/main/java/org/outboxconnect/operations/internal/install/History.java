@@ -112,14 +112,14 @@ record History(String table, boolean isFlyway) {
 
   /**
    * Whether this history table follows the documented setup. With Flyway, it must contain only our
-   * migrations, and one of them must have version 1. With Liquibase, our first change set must have
-   * its documented ID, such as {@code outbox-1}.
+   * migrations, and must begin with version 1 or with our baseline migration. With Liquibase, our
+   * first change set must have its documented ID, such as {@code outbox-1}.
    */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {
     return database.holds(
         isFlyway
-            ? "SELECT bool_and((%s) IS TRUE) AND bool_or(version = '1') FROM %s WHERE version IS NOT NULL AND type <> 'BASELINE'"
+            ? "SELECT bool_and((%s) IS TRUE) AND bool_or(version = '1' OR type = 'SQL_BASELINE') FROM %s WHERE version IS NOT NULL AND type <> 'BASELINE'"
                 .formatted(anyVersion(migrations), table)
             : "SELECT true FROM %s WHERE %s".formatted(table, changeSet(migrations, 1)));
   }
@@ -133,12 +133,14 @@ record History(String table, boolean isFlyway) {
   /**
    * Returns the SQL condition that selects the entry of one migration. For Flyway, the condition
    * compares the checksum instead of the file name. One of the user's own migrations can have the
-   * same file name as ours, but not the same checksum.
+   * same file name as ours, but not the same checksum. The entry of a baseline migration stands for
+   * all versions up to its own.
    */
   private String condition(Migrations migrations, int version) {
     SchemaScripts.Script script = migrations.part().scripts().get(version - 1);
     return isFlyway
-        ? "checksum = " + checksum(script)
+        ? "(checksum = %d OR substring(script FROM 'B([0-9]+)__%s_baseline[.]sql$')::numeric >= %d)"
+            .formatted(checksum(script), migrations.name(), version)
         : "(%s OR strpos(description, %s) > 0)"
             .formatted(
                 changeSet(migrations, version),

@@ -417,6 +417,20 @@ class InstallDatabaseIT {
   }
 
   @Test
+  void should_keep_a_Flyway_history_valid_that_begins_with_the_baseline() throws Exception {
+    shop.run("CREATE TABLE orders ()");
+    flyway("outbox").load().migrate();
+    String entries = "SELECT type FROM outbox_schema_history WHERE installed_rank = 1";
+    assertThat(shop.texts(entries)).containsExactly("SQL_BASELINE");
+
+    ctl("install").exits(0);
+    assertThat(flyway("outbox").load().migrate().migrationsExecuted).isZero();
+
+    ctl("uninstall").exits(0);
+    assertThat(shop.texts(entries)).isEmpty();
+  }
+
+  @Test
   void should_keep_a_Liquibase_history_valid_or_refuse(@TempDir Path folder) throws Exception {
     liquibase(folder, 4);
     shop.run("UPDATE databasechangelog SET author = 'us'");
