@@ -19,7 +19,7 @@ x-restricted: &restricted
 
 services:
   postgres:
-    image: ${POSTGRES_IMAGE:-postgres:18}
+    image: ${POSTGRES_IMAGE:-postgres:19}
     user: postgres
     command: [postgres, -c, wal_level=logical]
     environment:

@@ -13,7 +13,7 @@ set -euo pipefail
 umask 022
 root=$(cd "$(dirname "$0")/.." && pwd)
 readonly root STACK=$root/testing/embedded-stack
-readonly POSTGRES_IMAGE=outbox-stand-in/postgres:18 KAFKA_IMAGE=outbox-stand-in/kafka:4.4
+readonly POSTGRES_IMAGE=outbox-stand-in/postgres:19 KAFKA_IMAGE=outbox-stand-in/kafka:4.4
 readonly JRE_IMAGE=outbox-stand-in/jre:25 PROMETHEUS_IMAGE=outbox-stand-in/prometheus:2
 readonly PACKAGES=(docker.io containerd runc tini iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
   libnetfilter-conntrack3 libnfnetlink0 libdevmapper1.02.1 busybox)
@@ -87,14 +87,14 @@ build_postgres() {
   new_image postgres 999 /var/lib/postgresql /var/run/postgresql
   add_programs /bin/bash
   [ ! -d "$work/compose" ] || add_programs "$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -1)"/{psql,pg_isready}
-  unzip -p "$STACK"/target/postgres-binaries/*-18.*.jar '*.txz' | tar -xJ -C "$image/opt"
+  unzip -p "$STACK"/target/postgres-binaries/*-19.*.jar '*.txz' | tar -xJ -C "$image/opt"
   add_libraries "$image"/opt/bin/* "$image"/opt/lib/postgresql/{plpgsql,pgoutput}.so
   # Testcontainers expects two starts in the log, as the official image has.
   add_script /bin/docker-entrypoint.sh <<'SCRIPT'
 #!/bin/bash
 set -e
 shopt -s nullglob
-export PGDATA=/var/lib/postgresql/18/docker PGHOST=/tmp
+export PGDATA=/var/lib/postgresql/19/docker PGHOST=/tmp
 if [ ! -s $PGDATA/PG_VERSION ]; then
   echo "$POSTGRES_PASSWORD" >/tmp/password
   initdb --no-sync -E UTF8 -A trust -U "$POSTGRES_USER" --pwfile /tmp/password

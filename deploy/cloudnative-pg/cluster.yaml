@@ -7,7 +7,7 @@ metadata:
 spec:
   instances: 3
   # Slot synchronization needs PostgreSQL 17 or later.
-  imageName: ghcr.io/cloudnative-pg/postgresql:18-standard-trixie
+  imageName: ghcr.io/cloudnative-pg/postgresql:19-standard-trixie
   storage:
     size: 50Gi
   # Creates the Secret shop-db-superuser, for "outboxctl install".

@@ -22,7 +22,7 @@ class QueryCostIT {
   private static final int BATCH = 100;
 
   @ParameterizedTest
-  @CsvSource({"14, daily", "18, outbox"})
+  @CsvSource({"14, daily", "19, outbox"})
   @Tag("soak")
   void should_look_at_its_batches_only_in_the_other_combinations(int major, String table)
       throws Exception {
@@ -30,7 +30,7 @@ class QueryCostIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"14, outbox", "18, daily"})
+  @CsvSource({"14, outbox", "19, daily"})
   void should_look_at_its_batches_only_when_plans_were_made_for_an_empty_table(
       int major, String table) throws Exception {
     try (WorkFolder folder = WorkFolder.create();

@@ -50,7 +50,7 @@ import org.outboxconnect.testing.RequiredTool;
 @RequiredTool("postgres-17.4")
 @Tag("extended")
 @ParameterizedClass
-@ValueSource(strings = {"14", "17.4", "18"})
+@ValueSource(strings = {"14", "17.4", "19"})
 class OneTableRepairIT {
 
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";

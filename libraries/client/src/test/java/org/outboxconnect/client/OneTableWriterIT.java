@@ -223,6 +223,27 @@ class OneTableWriterIT {
   }
 
   @Test
+  void should_not_rely_on_a_publication_that_excludes_the_table() throws Exception {
+    database.execute(DROP_SLOT);
+    database.execute("CREATE PUBLICATION one_table_other FOR ALL TABLES EXCEPT (TABLE outbox)");
+    database.execute("SELECT pg_create_logical_replication_slot('one_table_other', 'pgoutput')");
+    try (Connection connection = database.begin()) {
+      for (Route route : Route.values()) {
+        route.write(writer, connection, numbered(route.ordinal(), route.ordinal() + 1));
+      }
+      connection.commit();
+      assertThat(database.query(STAYED)).containsExactly("0", "1", "2");
+
+      database.execute("ALTER PUBLICATION outbox DROP TABLE outbox");
+      database.execute(OneTableDatabase.file("repair.sql"));
+
+      assertThat(relayedTypes()).containsExactly("0", "1", "2");
+    } finally {
+      database.execute("DROP PUBLICATION one_table_other");
+    }
+  }
+
+  @Test
   void should_not_rely_on_a_temporary_slot_or_that_of_another_database() throws SQLException {
     database.execute(DROP_SLOT);
     String create = "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', %s)";

@@ -19,10 +19,10 @@ import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** What only new servers do or show: PostgreSQL 18. */
+/** What only new servers do or show: PostgreSQL 19. */
 @Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
-@ValueSource(ints = 18)
+@ValueSource(ints = 19)
 class CatalogueNewServersIT extends CatalogueServer {
 
   private static final String TIMEOUT = "idle_replication_slot_timeout";

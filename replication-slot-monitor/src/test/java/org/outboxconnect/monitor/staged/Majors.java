@@ -13,7 +13,7 @@ final class Majors implements ArgumentsProvider {
   @Override
   public Stream<? extends Arguments> provideArguments(
       ParameterDeclarations parameters, ExtensionContext context) {
-    return Arrays.stream(System.getProperty("outbox.majors", "18").split(",", -1))
+    return Arrays.stream(System.getProperty("outbox.majors", "19").split(",", -1))
         .map(Integer::valueOf)
         .map(Arguments::of);
   }

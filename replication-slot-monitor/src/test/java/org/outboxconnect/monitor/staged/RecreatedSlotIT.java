@@ -31,7 +31,7 @@ class RecreatedSlotIT {
   private static final String COUNTED = "SELECT total_txns FROM pg_stat_replication_slots";
 
   @ParameterizedTest
-  @ValueSource(ints = {17, 18})
+  @ValueSource(ints = {17, 19})
   void should_find_the_gap_but_none_after_a_reset_of_statistics(int major) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().major(major).start(work)) {
@@ -56,7 +56,7 @@ class RecreatedSlotIT {
 
   /** What would else look like a slot that was made anew: the control looks for exactly that. */
   @ParameterizedTest
-  @ValueSource(ints = {17, 18})
+  @ValueSource(ints = {17, 19})
   void should_find_no_gap_after_a_crash_of_a_session(int major) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer server = PostgresServer.builder().major(major).start(work)) {

@@ -43,7 +43,7 @@ public final class EmbeddedStack implements AutoCloseable {
   }
 
   /**
-   * Prepares a stack; without any call: PostgreSQL 18, the broker and one worker of Connect 4.4.
+   * Prepares a stack; without any call: PostgreSQL 19, the broker and one worker of Connect 4.4.
    */
   public static EmbeddedStackBuilder builder() {
     return new EmbeddedStackBuilder();

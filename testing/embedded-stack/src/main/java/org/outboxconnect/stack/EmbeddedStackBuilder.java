@@ -29,7 +29,7 @@ public final class EmbeddedStackBuilder {
 
   EmbeddedStackBuilder() {}
 
-  /** Major version of PostgreSQL, 14 to 18; 18 if not set. */
+  /** Major version of PostgreSQL, 14 to 19; 19 if not set. */
   public EmbeddedStackBuilder postgres(int major) {
     postgresOrNew().major(major);
     return this;

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
 import java.sql.Connection;
@@ -143,6 +144,44 @@ class CapturedEventsIT {
       database.run("SELECT outbox_create('public', 'archive')");
       database.write("archive_append", 5, 5);
       assertThat(task.await(5)).isEqualTo(range(1, 5));
+    }
+  }
+
+  @Test
+  void should_not_publish_a_copy_of_an_outbox_that_the_publication_has_since_excluded()
+      throws Exception {
+    assumeTrue(database.has("SELECT 1 FROM pg_attribute WHERE attname = 'prexcept'"));
+    publishAllTables();
+    try (DrivenCdcTask registers = new DrivenCdcTask(database.settings())) {
+      registers.await(0);
+    }
+    database.write("outbox_append", 1, 3);
+    database.run(
+        "CREATE TABLE archive (LIKE outbox INCLUDING ALL)",
+        "INSERT INTO archive OVERRIDING SYSTEM VALUE SELECT * FROM outbox",
+        "ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE archive)");
+    database.write("outbox_write", 4, 4);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
+    }
+  }
+
+  @Test
+  void should_keep_the_order_of_events_that_were_written_while_their_outbox_was_excluded()
+      throws Exception {
+    assumeTrue(database.has("SELECT 1 FROM pg_attribute WHERE attname = 'prexcept'"));
+    publishAllTables();
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.await(0);
+    }
+    database.run("ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE outbox)");
+    database.write("outbox_write", 1, 2);
+    database.run("ALTER PUBLICATION outbox SET ALL TABLES");
+    database.write("outbox_write", 3, 4);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
     }
   }
 

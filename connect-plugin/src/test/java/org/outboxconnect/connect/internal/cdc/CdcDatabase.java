@@ -29,7 +29,7 @@ public final class CdcDatabase implements AutoCloseable {
   private Connection admin;
 
   public CdcDatabase() throws SQLException {
-    this(Integer.getInteger("cdc.postgres", 18));
+    this(Integer.getInteger("cdc.postgres", 19));
   }
 
   CdcDatabase(int major) throws SQLException {

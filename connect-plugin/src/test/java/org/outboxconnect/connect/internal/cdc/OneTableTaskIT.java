@@ -43,7 +43,7 @@ class OneTableTaskIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"18, true", "14, true", "18, false"})
+  @CsvSource({"19, true", "14, true", "19, false"})
   void should_advance_an_idle_slot_without_a_message_or_a_gap(int major, String fastPath)
       throws Exception {
     install(new CdcDatabase(major));

@@ -58,7 +58,7 @@ class ReadersAgreeIT {
 
   @Test
   void should_give_identical_records_and_offsets() throws Exception {
-    try (CdcDatabase database = new CdcDatabase(18)) {
+    try (CdcDatabase database = new CdcDatabase(19)) {
       database.run(
           "SELECT outbox_create_partitioned('public', 'sharded', 1, 's', 's', %d)"
               .formatted(SHARDS));

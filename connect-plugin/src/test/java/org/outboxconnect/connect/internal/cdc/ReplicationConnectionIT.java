@@ -58,7 +58,7 @@ class ReplicationConnectionIT {
   @ValueSource(strings = {"debezium", "direct"})
   void should_stream_a_transaction_for_longer_than_the_databases_timeouts(String reader)
       throws Exception {
-    try (CdcDatabase database = new CdcDatabase(18)) {
+    try (CdcDatabase database = new CdcDatabase(19)) {
       String alter = "ALTER DATABASE %s SET ".formatted(database.settings().get("database.dbname"));
       database.run(alter + "transaction_timeout = '2s'", alter + "idle_session_timeout = '2s'");
       try (DrivenCdcTask task =

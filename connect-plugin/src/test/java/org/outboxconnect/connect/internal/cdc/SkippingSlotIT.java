@@ -51,7 +51,7 @@ class SkippingSlotIT {
 
   @Test
   void should_miss_no_row_after_rollbacks_on_shards() throws Exception {
-    database = new CdcDatabase(18);
+    database = new CdcDatabase(19);
     database.run("SELECT outbox_create_partitioned('public', 'second', 1, 's', 's', 2)");
     database.install(ADD_SECOND);
     try (DrivenCdcTask first = shard(0);

@@ -38,7 +38,7 @@ class AdoptedTableChangesIT {
 
   @BeforeEach
   void install() throws SQLException {
-    app = new AdoptionFixture(Integer.getInteger("adoption.postgres", 18));
+    app = new AdoptionFixture(Integer.getInteger("adoption.postgres", 19));
   }
 
   @AfterEach

@@ -90,7 +90,7 @@ class AdoptionIT {
   @Test
   void should_map_odd_names_and_headers_for_roles_without_further_privileges() throws SQLException {
     install(
-        18,
+        19,
         "DO $$ BEGIN CREATE ROLE adopter IN ROLE outbox_owner; CREATE ROLE old_writer; EXCEPTION WHEN duplicate_object THEN END $$",
         "ALTER SCHEMA app OWNER TO adopter",
         """
@@ -126,7 +126,7 @@ class AdoptionIT {
   @Test
   void should_give_the_reason_and_change_nothing() throws SQLException {
     install(
-        18,
+        19,
         NUMBERED,
         DEBEZIUM,
         "CREATE VIEW app.a_view AS TABLE app.outbox",
@@ -177,7 +177,7 @@ class AdoptionIT {
 
   @Test
   void should_not_block_writers_behind_a_long_transaction_and_resume_in_order() throws Exception {
-    install(18, NUMBERED, insert(1));
+    install(19, NUMBERED, insert(1));
     String impatient =
         ADOPT.formatted(", send_unpublished => true, max_pause => '50ms', timeout => '0'");
     try (Connection open = database.connect();
@@ -247,7 +247,7 @@ class AdoptionIT {
 
   @Test
   void should_keep_events_for_polling_although_the_writer_deletes_them() throws SQLException {
-    install(18, NUMBERED, "SELECT outbox_set_relay('polling')", ADOPT.formatted(""));
+    install(19, NUMBERED, "SELECT outbox_set_relay('polling')", ADOPT.formatted(""));
 
     database.run(insert(1) + "; DELETE FROM app.outbox");
 
@@ -257,7 +257,7 @@ class AdoptionIT {
 
   @Test
   void should_report_a_disabled_trigger_and_recover_the_rows_that_it_missed() throws SQLException {
-    install(18, NUMBERED, ADOPT.formatted(""), insert(1));
+    install(19, NUMBERED, ADOPT.formatted(""), insert(1));
     database.run("ALTER TABLE app.outbox DISABLE TRIGGER USER", insert(2));
     assertThat(problem()).contains("trigger is missing or disabled");
 
@@ -268,7 +268,7 @@ class AdoptionIT {
 
   @Test
   void should_change_the_mapping_in_a_transaction_and_end_without_a_trace() throws SQLException {
-    install(18, NUMBERED, ADOPT.formatted(""));
+    install(19, NUMBERED, ADOPT.formatted(""));
 
     database.run(
         "BEGIN",
@@ -290,7 +290,7 @@ class AdoptionIT {
 
   @Test
   void should_refuse_the_admin_files_on_the_applications_own_table() throws SQLException {
-    install(18, NUMBERED, "SET search_path = app, public");
+    install(19, NUMBERED, "SET search_path = app, public");
 
     for (SchemaScripts.Script script : SchemaScripts.ADMIN.scripts().subList(0, 2)) {
       assertThatThrownBy(() -> database.run(script.text()))

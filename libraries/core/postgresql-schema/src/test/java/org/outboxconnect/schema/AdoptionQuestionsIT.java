@@ -32,7 +32,7 @@ class AdoptionQuestionsIT {
 
   @BeforeEach
   void install() throws SQLException {
-    app = new AdoptionFixture(Integer.getInteger("adoption.postgres", 18));
+    app = new AdoptionFixture(Integer.getInteger("adoption.postgres", 19));
   }
 
   @AfterEach

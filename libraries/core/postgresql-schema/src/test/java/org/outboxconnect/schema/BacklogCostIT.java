@@ -79,7 +79,7 @@ class BacklogCostIT {
 
   @Test
   void should_count_the_dead_letters_of_each_consumer_up_to_a_limit() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18);
+    try (TestDatabase database = TestDatabase.empty(19);
         PostgresClient client =
             new PostgresClient(
                 database.server().dataSource(database.name()), null, Duration.ofMinutes(1))) {
@@ -104,7 +104,7 @@ class BacklogCostIT {
 
   private static Map<String, Cost> costs(Backlog backlog, int events) throws Exception {
     Map<String, Cost> costs = new LinkedHashMap<>();
-    try (TestDatabase database = TestDatabase.withOutboxAndSlot(18);
+    try (TestDatabase database = TestDatabase.withOutboxAndSlot(19);
         Connection backup = database.connect()) {
       CdcRelay.register(database.admin());
       database.run(

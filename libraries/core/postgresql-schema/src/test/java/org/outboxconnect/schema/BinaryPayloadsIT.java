@@ -64,7 +64,7 @@ class BinaryPayloadsIT {
   @ParameterizedTest
   @ValueSource(strings = {"write", "append"})
   void should_keep_the_limits_of_json_events(String mode) throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     database.run(CDC.formatted("outbox", true));
     String json = "SELECT outbox_%s('order', '1', 'Placed', %s)";
 
@@ -80,7 +80,7 @@ class BinaryPayloadsIT {
 
   @Test
   void should_accept_them_only_while_every_registered_relay_carries_them() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     assertBinaryRejected();
     database.run(
         "SELECT outbox_write('order', '1', 'Placed', '1', '{\"a\": \"__connect.outbox.payload\"}')");
@@ -100,7 +100,7 @@ class BinaryPayloadsIT {
 
   @Test
   void should_not_replay_them_into_a_relay_that_would_stop() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     database.run(
         "SELECT outbox_polling_register('outbox', true)",
         ONE_BYTE,
@@ -117,7 +117,7 @@ class BinaryPayloadsIT {
 
   @Test
   void should_migrate_without_a_rewrite_and_keep_limits_and_privileges() throws SQLException {
-    database = TestDatabase.empty(18);
+    database = TestDatabase.empty(19);
     List<Script> scripts = SchemaScripts.OUTBOX.scripts();
     for (Script script : scripts.subList(0, 4)) {
       database.run(script.text());
@@ -152,7 +152,7 @@ class BinaryPayloadsIT {
 
   @Test
   void should_adopt_a_table_with_a_bytea_payload() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     SchemaScripts.ROLES.apply(database.admin());
     database.run(
         "CREATE TABLE events (id uuid DEFAULT gen_random_uuid(), aggregateid text DEFAULT '1', type text DEFAULT 'Placed', payload bytea)",

@@ -16,7 +16,7 @@ class BookmarksIT {
   @Test
   void should_pass_no_waiting_row_of_a_polled_outbox_in_a_seeded_sequence() throws Exception {
     String write = Backlog.write("outbox_write", 1);
-    try (TestDatabase database = TestDatabase.withOutbox(18);
+    try (TestDatabase database = TestDatabase.withOutbox(19);
         Connection first = database.connect();
         Connection second = database.connect()) {
       database.run("SELECT outbox_polling_register('outbox')");
@@ -49,7 +49,7 @@ class BookmarksIT {
   @Tag("extended")
   void should_mark_estimates_and_see_events_that_are_held_after_a_drain() throws Exception {
     String counts = "SELECT  round(parked_events, -4), parked_events_estimated FROM outbox_status";
-    try (TestDatabase database = TestDatabase.withOutboxAndSlot(18)) {
+    try (TestDatabase database = TestDatabase.withOutboxAndSlot(19)) {
       database.run("SELECT outbox_cdc_held_begin('outbox', %1$s)".formatted(Backlog.SESSION));
       Backlog.PARKED.create(database, 20_000);
       assertThat(database.texts(counts)).containsExactly("20000|t");

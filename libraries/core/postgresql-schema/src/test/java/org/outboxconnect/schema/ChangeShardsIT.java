@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ChangeShardsIT {
 
   @ParameterizedTest(name = "{1} to {2} shards on PostgreSQL {0}")
-  @CsvSource({"18, 2, 3", "15, 1, 2", "18, 3, 1"})
+  @CsvSource({"19, 2, 3", "15, 1, 2", "19, 3, 1"})
   void should_deliver_every_event_of_an_aggregate_in_order(int major, int old, int next)
       throws Exception {
     try (TestDatabase database = Shards.database(major, old);

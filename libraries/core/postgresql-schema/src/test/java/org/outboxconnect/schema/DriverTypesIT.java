@@ -44,7 +44,7 @@ class DriverTypesIT {
           ARRAYS);
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @ValueSource(ints = {14, 19})
   void should_resolve_released_calls_as_before(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(major)) {
       for (Map.Entry<String, String> call : RELEASED_CALLS.entrySet()) {
@@ -65,7 +65,7 @@ class DriverTypesIT {
   @ParameterizedTest
   @ValueSource(strings = {"outbox_write", "outbox_append"})
   void should_take_the_types_that_drivers_send(String function) throws SQLException {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       SchemaScripts.ROLES.apply(database.admin());
       database.run(
           "SELECT outbox_allow_untyped()",

@@ -59,7 +59,7 @@ class ExplicitTopicsIT {
   @Test
   void should_keep_accepting_during_a_rolling_deployment_and_stop_after_a_rollback()
       throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     database.run(POLLING.formatted("a"), POLLING.formatted("a,b"), POLLING.formatted("a"));
     assertThat(accepted()).containsExactly("a", "b");
 
@@ -76,7 +76,7 @@ class ExplicitTopicsIT {
   @ParameterizedTest
   @ValueSource(strings = {"write", "append"})
   void should_keep_the_limits_of_other_events(String mode) throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     database.run(CDC.formatted("a"), WRITE.formatted(mode, "to_jsonb(repeat('x', 899998))", "'a'"));
 
     assertThatThrownBy(

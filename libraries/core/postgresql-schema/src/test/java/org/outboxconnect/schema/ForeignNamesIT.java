@@ -13,7 +13,7 @@ class ForeignNamesIT {
 
   @Test
   void should_see_no_installation_in_a_hand_written_inbox_or_in_copied_tables() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE TABLE inbox (consumer text, message_id uuid, received_at timestamptz)",
           "CREATE TABLE inbox_record (id int)",
@@ -28,7 +28,7 @@ class ForeignNamesIT {
 
   @Test
   void should_refuse_to_make_the_calls_of_a_function_ambiguous() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run(
           "CREATE FUNCTION outbox_cleanup(age interval) RETURNS int RETURN 7",
           "CREATE FUNCTION outbox_regenerate() RETURNS int RETURN 7",
@@ -44,7 +44,7 @@ class ForeignNamesIT {
 
   @Test
   void should_keep_an_overload_when_it_removes_leftovers() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run("CREATE FUNCTION outbox_cleanup() RETURNS int RETURN 7");
       database.run(
           database
@@ -59,7 +59,7 @@ class ForeignNamesIT {
 
   @Test
   void should_not_take_a_table_for_that_of_the_parked_events() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE TABLE cars_parked (event_id uuid)", "SELECT outbox_create('public', 'cars')");
       assertThatThrownBy(() -> database.run("SELECT outbox_create_polling('cars')"))
@@ -78,7 +78,7 @@ class ForeignNamesIT {
 
   @Test
   void should_neither_drop_nor_trust_a_trigger_because_of_its_name() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE FUNCTION mine() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
           "CREATE TRIGGER outbox_notify AFTER INSERT ON outbox EXECUTE FUNCTION mine()",
@@ -97,7 +97,7 @@ class ForeignNamesIT {
   @Test
   void should_not_guess_which_overload_is_ours_before_the_schema_has_an_inventory()
       throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 4)) {
         database.run(script.text());
       }
@@ -120,7 +120,7 @@ class ForeignNamesIT {
 
   @Test
   void should_recognize_our_objects_when_the_server_quotes_all_identifiers() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run("SET quote_all_identifiers = on");
 
       assertThat(SchemaMigrator.versions(database.admin(), SchemaScripts.OUTBOX))
@@ -134,7 +134,7 @@ class ForeignNamesIT {
 
   @Test
   void should_create_the_slot_beside_a_function_with_our_name_in_another_schema() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_start_baselines(outbox regclass) RETURNS int RETURN 1 / 0");
 
@@ -147,7 +147,7 @@ class ForeignNamesIT {
 
   @Test
   void should_not_advise_changing_a_publication_of_other_tables() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE TABLE orders (id int PRIMARY KEY); CREATE PUBLICATION outbox FOR TABLE orders");
 

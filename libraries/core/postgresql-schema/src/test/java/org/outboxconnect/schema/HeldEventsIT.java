@@ -35,7 +35,7 @@ class HeldEventsIT {
   @ValueSource(strings = {"outbox_append", "outbox_write"})
   void should_neither_settle_nor_offer_a_held_row_until_it_is_delivered(String function)
       throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     database.run(append(1).replace("outbox_append", function), append(2));
     hold("outbox", 1, "parked");
 
@@ -56,7 +56,7 @@ class HeldEventsIT {
 
   @Test
   void should_keep_the_partition_of_a_held_row_until_it_is_delivered() throws Exception {
-    TestDatabase created = TestDatabase.withOutbox(18);
+    TestDatabase created = TestDatabase.withOutbox(19);
     DailyOutbox daily = DailyOutbox.create(created);
     daily.makeDay("2025-01-01");
     created.run("SET outbox.table_name = daily");
@@ -81,7 +81,7 @@ class HeldEventsIT {
 
   @Test
   void should_move_a_repeated_event_to_the_end_and_refuse_a_stale_session() throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     hold("outbox", 1, "parked");
     hold("outbox", 2, "queued");
 
@@ -94,7 +94,7 @@ class HeldEventsIT {
 
   @Test
   void should_let_the_housekeeper_release_and_discard_without_a_parked_table() throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     database.run("DROP TABLE outbox_parked");
 
     requireReleaseAndDiscard();
@@ -102,7 +102,7 @@ class HeldEventsIT {
 
   @Test
   void should_not_park_a_discarded_event_again() throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     hold("outbox", 1, "parked");
     database.run("SELECT outbox_discard('{%s}')".formatted(id(1)));
     assertThat(database.texts(HELD)).isEmpty();
@@ -135,7 +135,7 @@ class HeldEventsIT {
 
   @Test
   void should_report_ages_parked_events_and_problems() throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     Sql.run(relay, "SET outbox.parks = true", "SELECT outbox_beat()");
     hold("outbox", 1, "parked");
     assertThat(status()).isEqualTo("t|f|1|null");
@@ -158,7 +158,7 @@ class HeldEventsIT {
 
   @Test
   void should_refuse_to_change_the_shards_while_an_event_is_held() throws Exception {
-    start(TestDatabase.withOutboxAndSlot(18));
+    start(TestDatabase.withOutboxAndSlot(19));
     hold("outbox", 1, "parked");
 
     assertThatThrownBy(() -> database.run(Shards.create(2))).hasMessageContaining("held");

@@ -17,7 +17,7 @@ class HoldingEventsIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     beginSession();
   }
 

@@ -22,7 +22,7 @@ class HousekeepingTrapsIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
   }
 
   @AfterEach

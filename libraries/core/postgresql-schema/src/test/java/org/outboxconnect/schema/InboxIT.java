@@ -20,7 +20,7 @@ class InboxIT {
 
   @Test
   void should_take_a_message_once_per_consumer_when_it_is_recorded_twice() throws SQLException {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       SchemaScripts.INBOX.apply(database.admin());
 
       assertThat(database.texts(RECORD.formatted("shipping", ID))).containsExactly("shipping");
@@ -32,7 +32,7 @@ class InboxIT {
   @Test
   void should_say_whether_it_is_the_first_time_and_forget_a_rolled_back_one() throws SQLException {
     String call = "SELECT public.inbox_first_time('shipping', '%s')".formatted(ID);
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       SchemaScripts.INBOX.apply(database.admin());
       database.run("SET search_path = ''", "BEGIN", call, "ROLLBACK");
 
@@ -42,7 +42,7 @@ class InboxIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"14, false", "14, true", "18, false", "18, true"})
+  @CsvSource({"14, false", "14, true", "19, false", "19, true"})
   void should_return_of_a_batch_what_was_recorded_before(int version, boolean byDay)
       throws SQLException {
     String batch = "SELECT inbox_record('shipping', '{%s}')";
@@ -63,7 +63,7 @@ class InboxIT {
   @Test
   void should_refuse_the_first_batch_of_a_role_that_could_not_tell_repeats() throws SQLException {
     String batch = "SELECT inbox_record('shipping', '{%s}')".formatted(ID);
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       SchemaScripts.INBOX.apply(database.admin());
 
       assertThatThrownBy(() -> database.run("SET LOCAL ROLE pg_write_all_data; " + batch))
@@ -74,7 +74,7 @@ class InboxIT {
   @Test
   void should_commit_a_batch_durably_and_refuse_one_without_the_key() throws SQLException {
     String batch = "inbox_record('shipping', '{%s}')".formatted(ID);
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       SchemaScripts.INBOX.apply(database.admin());
       database.run("SET synchronous_commit = off");
 
@@ -92,7 +92,7 @@ class InboxIT {
 
   @Test
   void should_let_pg_monitor_count_dead_letters_but_not_read_their_keys() throws SQLException {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run("CREATE SCHEMA \"Own\"", "SET search_path = \"Own\"");
       SchemaScripts.INBOX.apply(database.admin());
       database.run(
@@ -109,7 +109,7 @@ class InboxIT {
 
   @Test
   void should_refuse_a_consumer_without_a_name() throws SQLException {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       SchemaScripts.INBOX.apply(database.admin());
 
       assertThatThrownBy(() -> database.run(RECORD.formatted(" ", ID)))

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InboxOtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_prune_a_plain_inbox_and_one_by_days(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.empty(major)) {
       SchemaScripts.INBOX.apply(database.admin());

@@ -28,7 +28,7 @@ class LoadedRowsIT {
 
   @Test
   void should_offer_rows_that_were_loaded_above_the_sequence_before_the_slot() throws Exception {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     database.run(LOAD.formatted("outbox"));
     SchemaScripts.ADMIN.apply(database.admin());
 
@@ -37,7 +37,7 @@ class LoadedRowsIT {
 
   @Test
   void should_offer_the_sweep_the_rows_of_an_attached_partition() throws Exception {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     database.run(
         "SELECT outbox_create_partitioned('public', 'daily', 1)", "SET outbox.table_name = daily");
     SchemaScripts.ADMIN.apply(database.admin());

@@ -71,7 +71,7 @@ class ManagedPostgresIT {
 
   @Test
   void should_report_default_grants_with_the_command_that_revokes_them() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run(
           "CREATE ROLE anon",
           "ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon",
@@ -125,7 +125,7 @@ class ManagedPostgresIT {
 
   @Test
   void should_leave_the_functions_of_the_application_unchanged() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "CREATE FUNCTION outbox_backlog() RETURNS integer RETURN 1",
           "CREATE FUNCTION outbox_write(order_id bigint) RETURNS integer RETURN 1");

@@ -37,7 +37,7 @@ final class MigrationChain implements AutoCloseable {
   }
 
   static TestDatabase emptyDatabase() throws SQLException {
-    TestDatabase database = TestDatabase.empty(18);
+    TestDatabase database = TestDatabase.empty(19);
     database.run("CREATE SCHEMA " + SCHEMA, "SET search_path = " + SCHEMA);
     return database;
   }

@@ -165,7 +165,7 @@ class MigrationLocksIT {
 
   @Test
   void should_retry_a_migration_that_collides_with_a_grant() throws Exception {
-    install(18);
+    install(19);
     // Otherwise the migration could stop waiting just before the grant commits.
     database.run(
         "CREATE FUNCTION patient() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN SET LOCAL lock_timeout = 0; END'",

@@ -21,7 +21,7 @@ class OneTableFlywayIT {
         migrations.resolve("V1__outbox.sql"),
         "SET outbox.service_role = pg_database_owner;\n"
             + Files.readString(files.resolve("outbox.sql")));
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       Flyway flyway =
           Flyway.configure()
               .dataSource(database.dataSource())

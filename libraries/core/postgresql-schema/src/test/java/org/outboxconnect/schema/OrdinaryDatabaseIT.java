@@ -26,7 +26,7 @@ class OrdinaryDatabaseIT {
 
   @Test
   void should_keep_the_pages_of_old_and_new_tables_unless_the_user_has_chosen() throws Exception {
-    database = TestDatabase.empty(18);
+    database = TestDatabase.empty(19);
     for (var script : SchemaScripts.OUTBOX.scripts().subList(0, 30)) {
       database.run(script.text());
     }
@@ -58,7 +58,7 @@ class OrdinaryDatabaseIT {
         "EXECUTE ON FUNCTION pg_control_system()"
       })
   void should_write_without_a_privilege_that_public_usually_has(String privilege) throws Exception {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     CdcRelay.register(database.admin());
     database.run("REVOKE " + privilege + " FROM PUBLIC");
 
@@ -71,7 +71,7 @@ class OrdinaryDatabaseIT {
 
   @Test
   void should_accept_a_heartbeat_without_pg_stat_activity() throws Exception {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     database.run("REVOKE SELECT ON pg_stat_activity FROM PUBLIC");
 
     try (Connection relay = database.connectAs("outbox_relay")) {
@@ -85,7 +85,7 @@ class OrdinaryDatabaseIT {
   @ParameterizedTest
   @ValueSource(strings = {"payload\": \"tombstone", "topic\": \"unlisted"})
   void should_check_a_reserved_header_that_is_spelled_with_an_escape(String rest) throws Exception {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     String headers = "{\"\\u005f_connect.outbox." + rest + "\"}";
 
     assertThatThrownBy(() ->

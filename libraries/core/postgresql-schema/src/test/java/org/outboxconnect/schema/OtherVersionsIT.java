@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_deliver_rows_from_before_and_after_the_slot(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(major)) {
       SchemaScripts.INBOX.apply(database.admin());
@@ -32,7 +32,7 @@ class OtherVersionsIT {
 
   /** outbox_slot_check knows a shard by the text of its filter. */
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_print_the_filter_of_a_shard_as_on_the_newest_version(int major) throws SQLException {
     try (TestDatabase database = Shards.database(major, 3)) {
       Event.write(database.admin(), anEvent().withPayload("1"));

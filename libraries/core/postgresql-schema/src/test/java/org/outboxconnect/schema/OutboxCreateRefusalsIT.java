@@ -21,7 +21,7 @@ class OutboxCreateRefusalsIT {
 
   @BeforeAll
   static void create() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
   }
 
   @AfterAll

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PollingOtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_release_and_discard_an_event(int major) throws SQLException {
     try (TestDatabase database = TestDatabase.withOutbox(major)) {
       database.run("SELECT outbox_notify(true)");

@@ -24,7 +24,7 @@ class ProviderRoleIT {
       "SELECT 1 FROM pg_roles WHERE rolname = current_user AND rolsuper";
 
   @ParameterizedTest(name = "PostgreSQL {0}, schema {1}")
-  @CsvSource({"14, app", "14, public", "18, app", "18, public"})
+  @CsvSource({"14, app", "14, public", "19, app", "19, public"})
   void should_need_no_superuser_when_the_administrator_is_that_of_a_provider(
       int major, String schema) throws SQLException {
     deliverWithoutSuperuser(major, schema);
@@ -32,7 +32,7 @@ class ProviderRoleIT {
 
   /** In 16 CREATEROLE became narrower: it rules only the roles that it has made. */
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_need_no_superuser_on_the_versions_between(int major) throws SQLException {
     deliverWithoutSuperuser(major, "app");
   }

@@ -19,7 +19,7 @@ class PublicationNameIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
   }
 
   @AfterEach

@@ -57,7 +57,7 @@ class ReadmeIT {
 
   @Test
   void should_clean_up_when_the_housekeeping_statements_are_run() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           Backlog.write("outbox_append", 2),
           "UPDATE outbox SET created_at = now() - interval '9 days', published_at = now() - interval '8 days' WHERE payload = '1'");

@@ -24,7 +24,7 @@ class RegistryIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     admin = database.admin();
   }
 

@@ -18,7 +18,7 @@ class RelayObstacleIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
   }
 
   @AfterEach

@@ -31,7 +31,7 @@ class ReleasedAdoptionsIT {
 
   @BeforeEach
   void installRelease() throws SQLException {
-    TestDatabase database = TestDatabase.empty(18);
+    TestDatabase database = TestDatabase.empty(19);
     for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, RELEASED)) {
       database.run(script.text());
     }

@@ -52,7 +52,7 @@ class ReplayIT {
 
   @Test
   void should_not_mark_a_pending_row_with_the_id_of_an_unmarked_one() throws SQLException {
-    database = TestDatabase.withOutbox(18);
+    database = TestDatabase.withOutbox(19);
     DailyOutbox.create(database);
     database.run("SELECT outbox_set_relay('cdc', 'daily')");
     appendPublished("daily", 1);
@@ -68,7 +68,7 @@ class ReplayIT {
 
   @Test
   void should_replay_without_a_slot() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     CdcRelay.register(database.admin());
     appendPublished("outbox", 2);
     database.dropSlot();
@@ -111,7 +111,7 @@ class ReplayIT {
 
   @Test
   void should_replay_a_later_partitioned_outbox_through_its_shards() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     database.run(
         "SELECT outbox_create_partitioned('public', 'daily', 1, 'daily', 'daily', 2)",
         "SELECT outbox_create_partitions('daily', 0, '2025-01-01')",
@@ -136,7 +136,7 @@ class ReplayIT {
 
   @Test
   void should_change_nothing_when_a_replay_would_lose_rows_or_headers() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     appendPublished("outbox", 1);
     database.run(
         "SELECT outbox_append('order', '1', 'Large', '2', jsonb_build_object('a', repeat('x', 65500)))",
@@ -162,7 +162,7 @@ class ReplayIT {
   @Test
   void should_let_writers_pass_while_the_migration_waits_for_an_open_transaction()
       throws Exception {
-    database = TestDatabase.empty(18);
+    database = TestDatabase.empty(19);
     List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();
     for (SchemaScripts.Script script : scripts.subList(0, 9)) {
       database.run(script.text());

@@ -18,7 +18,7 @@ class SchemaMigratorIT {
 
   @Test
   void should_recognize_each_outbox_version_that_another_tool_has_installed() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run("CREATE SCHEMA app", "SET search_path = app");
       int version = 0;
       for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts()) {
@@ -46,7 +46,7 @@ class SchemaMigratorIT {
     int latest = scripts.scripts().size();
     for (int version = 0; version <= latest; version++) {
       // A session gets slower with every function that it has run.
-      try (TestDatabase database = TestDatabase.empty(18)) {
+      try (TestDatabase database = TestDatabase.empty(19)) {
         database.run("CREATE SCHEMA v" + version, "SET search_path = v" + version);
         for (SchemaScripts.Script script : scripts.scripts().subList(0, version)) {
           database.run(script.text());
@@ -60,7 +60,7 @@ class SchemaMigratorIT {
 
   @Test
   void should_install_at_most_240_routines_and_22_tables() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       assertThat(
               database.texts(
                   "SELECT name FROM outbox_installed_objects() WHERE routine IS NOT NULL"))
@@ -73,7 +73,7 @@ class SchemaMigratorIT {
   @Test
   void should_migrate_once_when_instances_start_together() throws Exception {
     ExecutorService threads = Executors.newCachedThreadPool();
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       Callable<Integer> start =
           () ->
               SchemaMigrator.migrate(dataSource(database), SchemaScripts.OUTBOX, "My \"shop\"")
@@ -89,7 +89,7 @@ class SchemaMigratorIT {
 
   @Test
   void should_change_nothing_when_the_application_has_a_table_of_that_name() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run("CREATE TABLE inbox_attempt (id int)");
 
       assertThatThrownBy(
@@ -102,7 +102,7 @@ class SchemaMigratorIT {
 
   @Test
   void should_run_the_follow_up_of_every_version_in_a_first_installation() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       database.run("CREATE TABLE history (version int)");
 
       int latest =

@@ -20,7 +20,7 @@ class SchemaToolsIT {
   private static final String PASSWORD = "plain";
 
   @ParameterizedTest(name = "{0}, PostgreSQL {1}")
-  @CsvSource({"PSQL, 14", "FLYWAY, 18", "LIQUIBASE, 18"})
+  @CsvSource({"PSQL, 14", "FLYWAY, 19", "LIQUIBASE, 19"})
   @RequiredTool("psql")
   void should_deliver_when_a_tool_has_run_the_migrations(MigrationTool tool, int major)
       throws Exception {
@@ -66,7 +66,7 @@ class SchemaToolsIT {
   @Test
   @RequiredTool("psql")
   void should_fail_and_change_nothing_when_psql_runs_a_migration_twice() throws Exception {
-    try (TestDatabase database = TestDatabase.empty(18)) {
+    try (TestDatabase database = TestDatabase.empty(19)) {
       Shell shell = new Shell(database.server(), database.name());
       String file = "schema/migrations/outbox/V1__outbox.sql";
       shell.psql("-1", "-f", file);

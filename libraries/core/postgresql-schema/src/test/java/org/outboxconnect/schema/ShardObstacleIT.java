@@ -29,7 +29,7 @@ class ShardObstacleIT {
 
   @BeforeEach
   void create() throws SQLException {
-    database = Shards.database(18, 2);
+    database = Shards.database(19, 2);
   }
 
   @AfterEach

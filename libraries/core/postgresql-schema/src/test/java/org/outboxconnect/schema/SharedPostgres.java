@@ -14,16 +14,16 @@ final class SharedPostgres {
   private SharedPostgres() {}
 
   static List<Integer> majors() {
-    return Boolean.getBoolean("outbox.test.oldVersions") ? List.of(14, 18) : List.of(18);
+    return Boolean.getBoolean("outbox.test.oldVersions") ? List.of(14, 19) : List.of(19);
   }
 
   static List<Integer> majorsWithOldestInSoak() {
-    return skipsRepeats() ? List.of(18) : List.of(14, 18);
+    return skipsRepeats() ? List.of(19) : List.of(14, 19);
   }
 
   /** Shards need PostgreSQL 15. */
   static List<Integer> shardMajorsWithOldestInSoak() {
-    return skipsRepeats() ? List.of(18) : List.of(15, 18);
+    return skipsRepeats() ? List.of(19) : List.of(15, 19);
   }
 
   private static boolean skipsRepeats() {

@@ -26,7 +26,7 @@ class SilentLossIT {
 
   @BeforeAll
   static void create() throws SQLException {
-    database = TestDatabase.withOutboxAndSlot(18);
+    database = TestDatabase.withOutboxAndSlot(19);
     database.run(
         "CREATE FUNCTION eat() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
         "CREATE FUNCTION change() RETURNS trigger LANGUAGE plpgsql AS"

@@ -39,7 +39,7 @@ class SlotCreationUnderLoadIT {
   @Test
   @RequiredTool("psql")
   void should_create_the_slots_of_all_shards_through_psql() throws Exception {
-    try (TestDatabase database = TestDatabase.withOutbox(18)) {
+    try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
           "SELECT outbox_create('public', 'outbox', 'outbox', 'outbox', 2)",
           "SET outbox.shards = 2",

@@ -57,7 +57,7 @@ class UpgradeFromV4IT {
   @ParameterizedTest(name = "comments: {0}")
   @ValueSource(booleans = {true, false})
   void should_register_every_outbox_with_its_arguments(boolean hasComments) throws SQLException {
-    database = TestDatabase.empty(18);
+    database = TestDatabase.empty(19);
     migrate(0, 4);
     database.run(
         "CREATE SCHEMA \"My Shop\"",

@@ -62,7 +62,7 @@ class UpgradeRefusalsIT {
   @MethodSource("obstacles")
   void should_not_add_the_column_until_the_obstacle_is_gone(
       String name, String obstacle, String remedy) throws SQLException {
-    database = TestDatabase.atVersion(18, BEFORE);
+    database = TestDatabase.atVersion(19, BEFORE);
     database.run(obstacle);
 
     assertThat(refusal(36, OBSTACLE)).contains(name);
@@ -75,7 +75,7 @@ class UpgradeRefusalsIT {
 
   @Test
   void should_not_add_the_column_until_a_subscriber_has_it() throws SQLException {
-    database = TestDatabase.atVersion(18, BEFORE);
+    database = TestDatabase.atVersion(19, BEFORE);
     database.run(
         "CREATE PUBLICATION reporting FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('reporting', 'pgoutput')");
@@ -160,7 +160,7 @@ class UpgradeRefusalsIT {
   }
 
   private void startWithSlot() throws SQLException {
-    database = TestDatabase.atVersion(18, BEFORE);
+    database = TestDatabase.atVersion(19, BEFORE);
     database.run(
         CDC,
         "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",

@@ -228,6 +228,7 @@ class DoctorIT {
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer server =
             PostgresServer.builder()
+                .major(18)
                 .setting("wal_level", "replica")
                 .setting("idle_replication_slot_timeout", "1d")
                 .start(folder);

@@ -114,7 +114,7 @@ class SafeDefaultsIT {
 
   /** From PostgreSQL 16 on, an administrator may grant only the roles that it has created. */
   @ParameterizedTest
-  @ValueSource(ints = {15, 18})
+  @ValueSource(ints = {15, 19})
   void should_give_each_database_its_own_roles_when_the_script_creates_them(int major)
       throws Exception {
     try (PostgresServer fresh =

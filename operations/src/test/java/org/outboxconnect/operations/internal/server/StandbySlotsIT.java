@@ -82,7 +82,7 @@ class StandbySlotsIT {
 
   @Test
   void should_name_a_standby_when_it_is_connected_but_confirms_nothing() throws Exception {
-    install(18);
+    install(19);
     run(primary, "SELECT pg_create_physical_replication_slot('frozen', true)");
     primary.set(LIST, "frozen");
     try (Connection frozen = replicate(primary, "true")) {
@@ -103,7 +103,7 @@ class StandbySlotsIT {
 
   @Test
   void should_say_that_commits_wait_until_the_synchronous_standby_connects() throws Exception {
-    install(18);
+    install(19);
     run(primary, "CREATE ROLE plain LOGIN PASSWORD 'plain' IN ROLE outbox_monitor");
     Ctl plain = ctl(primary, "plain", "plain");
     primary.set("synchronous_standby_names", "inherited");
@@ -139,7 +139,7 @@ class StandbySlotsIT {
 
   @Test
   void should_ignore_the_synchronous_standbys_of_a_server_without_replication() throws Exception {
-    install(18);
+    install(19);
     run(
         primary,
         "ALTER SYSTEM SET max_wal_senders = 0",
@@ -157,7 +157,7 @@ class StandbySlotsIT {
   @Test
   void should_read_only_the_setting_of_the_extension_when_the_slot_lacks_the_flag()
       throws Exception {
-    install(18);
+    install(19);
     run(primary, "SELECT pg_create_physical_replication_slot('down')");
     primary.set(LIST, "down");
     try (Connection connection = replicate(primary, "database");
@@ -174,7 +174,7 @@ class StandbySlotsIT {
 
   @Test
   void should_report_the_old_primary_until_its_own_slots_are_dropped() throws Exception {
-    install(18);
+    install(19);
     PostgresServer promoted = primary.startStandby();
     advanceUntil(primary, promoted, SYNCED);
     settle(primary);

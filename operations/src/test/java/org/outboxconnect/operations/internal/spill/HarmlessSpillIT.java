@@ -42,7 +42,7 @@ class HarmlessSpillIT {
   void install() throws SQLException {
     server =
         PostgresServer.builder()
-            .major(18)
+            .major(19)
             .setting("logical_decoding_work_mem", "1MB")
             .setting("autovacuum", "off")
             .setting("checkpoint_timeout", "1h")

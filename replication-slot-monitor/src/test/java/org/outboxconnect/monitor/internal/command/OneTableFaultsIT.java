@@ -143,6 +143,15 @@ class OneTableFaultsIT {
   }
 
   @Test
+  void should_report_a_table_that_its_publication_excludes() throws Exception {
+    sql(
+        "ALTER PUBLICATION outbox DROP TABLE outbox",
+        "ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE outbox)");
+
+    assertThat(faults()).extracting(Finding::kind).contains(Condition.PUBLICATION_WRONG);
+  }
+
+  @Test
   void should_not_guess_the_publication_of_a_table_beside_two_others() throws Exception {
     sql(SECOND);
     addSecondTable("billing");
@@ -155,7 +164,7 @@ class OneTableFaultsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 17, 18})
+  @ValueSource(ints = {14, 17, 19})
   void should_report_a_slot_that_the_standby_cannot_synchronize_on(int major) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer primary = PostgresServer.builder().major(major).start(work)) {

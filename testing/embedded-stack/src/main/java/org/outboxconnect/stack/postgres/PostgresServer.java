@@ -45,12 +45,12 @@ public final class PostgresServer implements AutoCloseable {
     this.instance = instance;
   }
 
-  /** Starts to describe a server; by default PostgreSQL 18 on a free port. */
+  /** Starts to describe a server; by default PostgreSQL 19 on a free port. */
   public static PostgresServerBuilder builder() {
     return new PostgresServerBuilder();
   }
 
-  /** The major version, for example 18. */
+  /** The major version, for example 19. */
   public int major() {
     return instance.major();
   }

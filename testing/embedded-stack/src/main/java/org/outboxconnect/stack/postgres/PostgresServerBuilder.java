@@ -17,7 +17,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 public final class PostgresServerBuilder {
 
   private final Map<String, String> settings = Settings.durable();
-  private int major = 18;
+  private int major = 19;
   private @Nullable String installedVersion;
   private int port;
 

@@ -59,7 +59,7 @@ class PostgresServerIT {
   @Test
   void should_run_durable_and_with_logical_wal_when_started_with_defaults() throws Exception {
     try (PostgresServer server = PostgresServer.builder().start(work)) {
-      assertThat(server.major()).isEqualTo(18);
+      assertThat(server.major()).isEqualTo(19);
       assertDurable(server);
       // The driver sets the zone of its own sessions.
       assertThat(
@@ -221,7 +221,7 @@ class PostgresServerIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 15, 16, 17})
+  @ValueSource(ints = {14, 15, 16, 17, 18})
   @Tag("soak")
   void should_survive_a_kill_when_the_major_is(int major) throws Exception {
     try (PostgresServer server = PostgresServer.builder().major(major).start(work)) {

@@ -57,7 +57,7 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** The schema of the shop's own tables, and by default also of the installation. */
   private static final String SALES = "sales";
 
-  private static final int POSTGRES = Integer.getInteger("cdc.postgres", 18);
+  private static final int POSTGRES = Integer.getInteger("cdc.postgres", 19);
 
   private final EmbeddedStackBuilder builder;
   private final boolean shares;

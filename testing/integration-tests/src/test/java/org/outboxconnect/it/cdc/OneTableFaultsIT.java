@@ -53,7 +53,7 @@ class OneTableFaultsIT {
 
   @Test
   void should_deliver_the_new_events_after_a_restore_from_a_snapshot() throws Exception {
-    start(18);
+    start(19);
     setup.server.kill();
     Path snapshot = setup.server.copyFiles(true);
     setup.server.start();
@@ -69,7 +69,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_deliver_the_new_events_after_a_lagging_standby_is_promoted() throws Exception {
-    start(18);
+    start(19);
     PostgresServer standby = setup.server.startStandby();
     Wait.require("the standby to have the slot", GENEROUS, () -> hasSynchronizedSlot(standby));
     standby.kill();
@@ -98,7 +98,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_deliver_the_events_of_a_second_setup_on_a_new_server() throws Exception {
-    setup = new OneTableSetup(PIPELINE, 18);
+    setup = new OneTableSetup(PIPELINE, 19);
     setup.server.stop();
     Path empty = setup.server.copyFiles(false);
     setup.server.start();
@@ -135,7 +135,7 @@ class OneTableFaultsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @ValueSource(ints = {14, 19})
   @Tag("extended")
   void should_send_the_events_that_stayed_after_a_failover_has_lost_the_slot(int major)
       throws Exception {
@@ -153,7 +153,7 @@ class OneTableFaultsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @ValueSource(ints = {14, 19})
   @Tag("extended")
   void should_send_the_events_that_stayed_after_the_publication_was_dropped(int major)
       throws Exception {
@@ -161,6 +161,26 @@ class OneTableFaultsIT {
     setup.run("DROP PUBLICATION outbox");
 
     assertRepairBesideWriters("publication [outbox]");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_send_the_events_that_stayed_while_a_lost_slot_had_turned_decoding_off()
+      throws Exception {
+    setup = new OneTableSetup(PIPELINE, 19);
+    setup.run("ALTER SYSTEM SET wal_level = replica");
+    setup.server.stop();
+    setup.server.start();
+    setup.start();
+    setup.stopConnector();
+    setup.run("SELECT pg_drop_replication_slot('outbox')");
+    Wait.require(
+        "decoding to go off",
+        GENEROUS,
+        () -> setup.query("SHOW effective_wal_level").contains("replica"));
+    PIPELINE.rest().resume(setup.name);
+
+    assertRepairBesideWriters("slot [outbox] does not exist");
   }
 
   /** Nobody touches the connector, which has failed for this reason. */
@@ -188,7 +208,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_send_the_events_of_a_second_table_that_a_migration_has_recreated() throws Exception {
-    start(18);
+    start(19);
     String create = "CREATE TABLE billing (LIKE outbox INCLUDING ALL)";
     String grant = "GRANT INSERT, DELETE, SELECT (id) ON billing TO my_service";
     String[] repair = {"SET outbox.table_name = 'billing'", file(OneTable.REPAIR)};
@@ -210,7 +230,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_let_nothing_overtake_a_record_that_its_topic_refuses() throws Exception {
-    setup = new OneTableSetup(PIPELINE, 18);
+    setup = new OneTableSetup(PIPELINE, 19);
     PIPELINE.stack().broker().createTopic(setup.topic, 1, Map.of("max.message.bytes", "100000"));
     setup.install();
     OutboxEvent large = OutboxEvent.of(setup.name, "key", "Large", '"' + "x".repeat(200_000) + '"');
@@ -258,7 +278,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_reconnect_beside_a_table_whose_definition_debezium_cannot_read() throws Exception {
-    start(18);
+    start(19);
     createUnreadableTable();
 
     assertThat(
@@ -280,7 +300,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_run_with_debeziums_class_and_take_over_from_it_without_a_gap() throws Exception {
-    setup = new OneTableSetup(PIPELINE, 18);
+    setup = new OneTableSetup(PIPELINE, 19);
     setup.install();
     createUnreadableTable();
     PIPELINE.create(setup.connector("outbox-one-table-debezium.json"));
@@ -299,7 +319,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_keep_the_table_empty_and_repeat_nothing_across_a_restart() throws Exception {
-    start(18);
+    start(19);
     setup.write(1, 10);
     setup.assertDeliveredUpTo(10);
 
@@ -323,7 +343,7 @@ class OneTableFaultsIT {
       })
   @Tag("extended")
   void should_keep_a_possible_gap_until_it_is_acknowledged(String fault) throws Exception {
-    start(18);
+    start(19);
     setup.stopConnector();
     Instant beforeLoss = Instant.now();
     setup.write(-5, -1);
@@ -348,7 +368,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_refuse_a_setup_that_cannot_deliver_and_name_the_remedy() throws Exception {
-    setup = new OneTableSetup(PIPELINE, 18);
+    setup = new OneTableSetup(PIPELINE, 19);
     setup.run(file(TABLE_FILE));
     assertThat(errors()).contains("slot [outbox] does not exist", OneTable.REPAIR);
     assertThat(setup.query("SELECT 1 FROM pg_replication_slots")).isEmpty();
@@ -395,7 +415,7 @@ class OneTableFaultsIT {
   @Test
   @Tag("extended")
   void should_carry_binary_payloads_and_tombstones_or_fail() throws Exception {
-    setup = new OneTableSetup(PIPELINE, 18);
+    setup = new OneTableSetup(PIPELINE, 19);
     setup.install();
     byte[] bytes = {0, -1, 2, -128};
     setup.write(0, 0);

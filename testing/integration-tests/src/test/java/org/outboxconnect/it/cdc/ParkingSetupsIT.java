@@ -223,7 +223,7 @@ class ParkingSetupsIT {
   @Nested
   class With_a_standby {
 
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(18);
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(19);
 
     /**
      * The standby has the event but not its held copy, so a promotion needs the slot to repeat it.

@@ -34,11 +34,11 @@ class PromotionIT {
 
   @Nested
   class On_18 {
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(18);
+    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(19);
 
     @Test
     void should_deliver_everything_that_the_new_primary_knows() throws Exception {
-      promote(PIPELINE, 18);
+      promote(PIPELINE, 19);
     }
   }
 

@@ -36,7 +36,7 @@ import org.testcontainers.utility.TestcontainersConfiguration;
  */
 public final class OutboxContainers implements Startable {
 
-  private static final String POSTGRES_IMAGE = "postgres:18";
+  private static final String POSTGRES_IMAGE = "postgres:19";
   private static final String KAFKA_IMAGE = "apache/kafka:4.4.0";
   private static final String RELAY_ROLE = "outbox_connector";
 
@@ -50,7 +50,7 @@ public final class OutboxContainers implements Startable {
   private boolean relayStarted;
 
   /**
-   * Uses the images {@code postgres:18} and {@code apache/kafka:4.4.0}. Override them with {@code
+   * Uses the images {@code postgres:19} and {@code apache/kafka:4.4.0}. Override them with {@code
    * outbox.postgres.image} and {@code outbox.kafka.image} in {@code testcontainers.properties}, or
    * with the variables {@code TESTCONTAINERS_OUTBOX_POSTGRES_IMAGE} and {@code
    * TESTCONTAINERS_OUTBOX_KAFKA_IMAGE}.

@@ -49,14 +49,14 @@ class ProbesIT {
       new OutboxWatch("public", "outbox", OutboxMode.POLLING, null, "outbox");
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 18})
+  @ValueSource(ints = {14, 19})
   void should_show_to_each_role_what_the_server_lets_it_see_when_the_major_is(int major)
       throws Exception {
     checkRoles(major);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {15, 16, 17})
+  @ValueSource(ints = {15, 16, 17, 18})
   void should_show_the_same_when_the_major_lies_between(int major) throws Exception {
     checkRoles(major);
   }

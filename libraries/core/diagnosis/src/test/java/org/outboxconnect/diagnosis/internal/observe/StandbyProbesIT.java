@@ -30,7 +30,7 @@ class StandbyProbesIT {
   private static final Duration GENEROUS = Duration.ofSeconds(60);
 
   @ParameterizedTest
-  @ValueSource(ints = {14, 17, 18})
+  @ValueSource(ints = {14, 17, 18, 19})
   void should_read_a_standby_and_see_its_promotion_when_the_major_is(int major) throws Exception {
     try (WorkFolder work = WorkFolder.create();
         PostgresServer primary = PostgresServer.builder().major(major).start(work)) {

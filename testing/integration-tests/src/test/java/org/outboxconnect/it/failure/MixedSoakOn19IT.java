@@ -7,10 +7,10 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Half of {@link MixedSoak}. */
 @Tag("soak")
-class MixedSoakOn18IT {
+class MixedSoakOn19IT {
 
   @RegisterExtension
-  static final CdcPipeline PIPELINE = new CdcPipeline(stack -> Operator.stack(stack).postgres(18));
+  static final CdcPipeline PIPELINE = new CdcPipeline(stack -> Operator.stack(stack).postgres(19));
 
   @Test
   void should_lose_no_event_silently() throws Exception {
