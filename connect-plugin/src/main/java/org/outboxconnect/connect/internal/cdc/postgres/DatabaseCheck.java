@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,6 +67,12 @@ public final class DatabaseCheck {
 
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
+  /**
+   * Describes a fault that has ended before {@code outbox_cdc_check} could describe it. Slots are
+   * not transactional, so one can become ready during that call.
+   */
+  private static final String JUST_ENDED = "the slot or the publication was still being set up";
+
   /** What prevents all delivery. */
   public final List<Problem> problems = new ArrayList<>();
 
@@ -102,7 +110,7 @@ public final class DatabaseCheck {
           .query(
               "SELECT kind, detail FROM %s.outbox_cdc_check(?::text, ?::text)"
                   .formatted(installation),
-              row -> Map.entry(row.getString(1), row.getString(2)),
+              row -> Map.entry(row.getString(1), requireNonNullElse(row.getString(2), JUST_ENDED)),
               config.slot(),
               config.publication())
           .forEach(finding -> findings.add(installation, finding.getKey(), finding.getValue()));
