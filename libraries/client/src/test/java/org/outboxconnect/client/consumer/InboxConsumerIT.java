@@ -240,7 +240,10 @@ class InboxConsumerIT {
     String guide =
         Files.readString(Path.of(System.getProperty("outbox.root"), "docs/guides/consuming.md"));
     String grants = guide.substring(guide.indexOf("CREATE ROLE my_consumer"));
-    stack.execute(grants.substring(0, grants.indexOf("```")));
+    stack.execute(
+        grants
+            .substring(0, grants.indexOf("```"))
+            .replace("\\password my_consumer", "ALTER ROLE my_consumer PASSWORD 'change-me';"));
     stack.execute("GRANT INSERT ON effect TO my_consumer");
     PGSimpleDataSource source = stack.dataSource();
     source.setUser("my_consumer");
