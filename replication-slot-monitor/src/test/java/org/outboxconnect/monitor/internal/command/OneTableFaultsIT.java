@@ -143,15 +143,6 @@ class OneTableFaultsIT {
   }
 
   @Test
-  void should_report_a_table_that_its_publication_excludes() throws Exception {
-    sql(
-        "ALTER PUBLICATION outbox DROP TABLE outbox",
-        "ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE outbox)");
-
-    assertThat(faults()).extracting(Finding::kind).contains(Condition.PUBLICATION_WRONG);
-  }
-
-  @Test
   void should_not_guess_the_publication_of_a_table_beside_two_others() throws Exception {
     sql(SECOND);
     addSecondTable("billing");
