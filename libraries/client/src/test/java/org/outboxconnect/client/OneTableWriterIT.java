@@ -228,8 +228,9 @@ class OneTableWriterIT {
     database.execute("CREATE PUBLICATION one_table_other FOR ALL TABLES EXCEPT (TABLE outbox)");
     database.execute("SELECT pg_create_logical_replication_slot('one_table_other', 'pgoutput')");
     try (Connection connection = database.begin()) {
+      int next = 0;
       for (Route route : Route.values()) {
-        route.write(writer, connection, numbered(route.ordinal(), route.ordinal() + 1));
+        route.write(writer, connection, numbered(next, ++next));
       }
       connection.commit();
       assertThat(database.query(STAYED)).containsExactly("0", "1", "2");
