@@ -279,13 +279,17 @@ abstract class UpgradeIT {
   }
 
   @Test
-  void should_register_the_current_relays_without_a_gap() throws Exception {
+  void should_register_the_current_relays_and_report_only_a_real_gap() throws Exception {
+    // The login that migrates can insert and delete rows, so a dropped slot may have had its
+    // events.
+    String ofDroppedSlot = release.keepsRows() ? " gap" : "";
+
     assertThat(
             databases.producerAdmin.column(
-                "SELECT concat_ws(' ', outbox_table, relay, possible_gap) FROM outbox_status"))
+                "SELECT concat_ws(' ', outbox_table, relay, CASE WHEN possible_gap ~ 'roles can: migrator' THEN 'gap' ELSE possible_gap END) FROM outbox_status"))
         .containsExactlyInAnyOrder(
             "public.outbox cdc",
-            "billing.invoice_events cdc",
+            "billing.invoice_events cdc" + ofDroppedSlot,
             "shipping.shipment_events cdc",
             "public.mail_events polling");
   }
