@@ -32,6 +32,9 @@ class ReleasedOptionsIT {
   private static final Pattern WORDS =
       Pattern.compile(" +local (commands|flag_opts|arg_opts|\\w+_args)=([^#]*)(?:# (\\S+).*)?");
 
+  /** The changelog has an upgrade step for it. */
+  private static final String CHANGED_CHART_DEFAULT = ".outbox.schema = \"public\"";
+
   private final Release release = Release.LATEST;
 
   @BeforeEach
@@ -64,7 +67,8 @@ class ReleasedOptionsIT {
   void should_keep_the_defaults_of_chart_values() throws IOException {
     Set<String> released = chartDefaults(release.path(CHART + "values.yaml"));
 
-    assertThat(released).contains(".database.port = 5432");
+    assertThat(released).contains(".database.port = 5432", CHANGED_CHART_DEFAULT);
+    released.remove(CHANGED_CHART_DEFAULT);
     assertKept(released, chartDefaults(Current.path(CHART + "values.yaml")));
   }
 
