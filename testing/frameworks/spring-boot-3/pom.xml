@@ -208,7 +208,6 @@
           <testExcludes>
             <testExclude>**/AvroRegistryIT.java</testExclude>
             <testExclude>**/DataJpaSliceIT.java</testExclude>
-            <testExclude>**/SpringAgentIT.java</testExclude>
           </testExcludes>
         </configuration>
       </plugin>
@@ -226,8 +225,34 @@
           <systemPropertyVariables>
             <outbox.test.springBoot>${spring-boot3.version}</outbox.test.springBoot>
             <outbox.test.repeatsGate>true</outbox.test.repeatsGate>
+            <outbox.otel.agent>${project.build.directory}/opentelemetry/opentelemetry-javaagent.jar</outbox.otel.agent>
           </systemPropertyVariables>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- For SpringAgentIT: an agent that is older than Spring Boot 4. -->
+            <id>opentelemetry</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>pre-integration-test</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/opentelemetry</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>io.opentelemetry.javaagent</groupId>
+                  <artifactId>opentelemetry-javaagent</artifactId>
+                  <version>2.5.0</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

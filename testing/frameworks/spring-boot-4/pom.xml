@@ -263,7 +263,7 @@
                 </configuration>
               </execution>
               <execution>
-                <!-- For SpringAgentIT: the agent, an older one, and the API that Spring Boot 3.5 manages. -->
+                <!-- For SpringAgentIT: the agent, and the API that Spring Boot 3.5 manages. -->
                 <id>opentelemetry</id>
                 <goals>
                   <goal>copy</goal>
@@ -277,12 +277,6 @@
                       <groupId>io.opentelemetry.javaagent</groupId>
                       <artifactId>opentelemetry-javaagent</artifactId>
                       <version>${opentelemetry-javaagent.version}</version>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>io.opentelemetry.javaagent</groupId>
-                      <artifactId>opentelemetry-javaagent</artifactId>
-                      <version>2.5.0</version>
-                      <outputDirectory>${project.build.directory}/opentelemetry/older</outputDirectory>
                     </artifactItem>
                     <artifactItem>
                       <groupId>io.opentelemetry</groupId>

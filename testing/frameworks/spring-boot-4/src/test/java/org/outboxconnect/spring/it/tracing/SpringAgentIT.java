@@ -10,8 +10,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.spring.it.LatestBootOnly;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.spring.it.reactive.ReactiveDatabase;
 import org.outboxconnect.stack.process.TracedJvm;
@@ -24,6 +26,7 @@ class SpringAgentIT {
   private final Servers.Database database = Servers.newDatabase();
   private final JdbcTemplate jdbc = new JdbcTemplate(database.dataSource());
 
+  @LatestBootOnly
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void should_export_one_trace_for_each_way_to_publish(boolean hasOlderApi) throws Exception {
@@ -49,6 +52,7 @@ class SpringAgentIT {
     }
   }
 
+  @LatestBootOnly
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -69,12 +73,12 @@ class SpringAgentIT {
   }
 
   @Test
+  @EnabledIfSystemProperty(
+      named = "outbox.test.springBoot",
+      matches = "3\\..*",
+      disabledReason = "the older agent runs on Spring Boot 3")
   void should_carry_the_trace_with_an_agent_that_cannot_suppress_spans() throws Exception {
-    Map<String, Object> properties = properties();
-    properties.put(
-        TracedJvm.AGENT,
-        Path.of(System.getProperty("outbox.otel.folder"), "older/opentelemetry-javaagent.jar"));
-    try (TracedJvm service = new TracedJvm(TracedService.class, List.of(), properties)) {
+    try (TracedJvm service = new TracedJvm(TracedService.class, List.of(), properties())) {
       service.post("/send"); // that agent has no span for the JDK's HTTP server
 
       assertThat(kinds(service, "INSERT INTO invoices"))
@@ -83,6 +87,7 @@ class SpringAgentIT {
     }
   }
 
+  @LatestBootOnly
   @Test
   void should_export_one_trace_from_a_reactive_service() {
     try (TracedJvm service =
