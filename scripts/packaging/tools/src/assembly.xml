@@ -43,6 +43,7 @@
         <include>connector-configs/**</include>
         <include>deploy/alertmanager/**</include>
         <include>deploy/grafana/**</include>
+        <include>deploy/jvm/**</include>
         <include>deploy/prometheus/*.yml</include>
         <include>deploy/systemd/**</include>
         <include>docs/**</include>
