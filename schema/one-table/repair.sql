@@ -226,7 +226,7 @@ BEGIN
     END LOOP;
     IF pub.puballtables THEN
       RAISE EXCEPTION 'Publication % is FOR ALL TABLES, so it cannot list the outbox by name.', publication
-        USING HINT = 'Choose another outbox.publication_name, and give it to the connector too.';
+        USING HINT = 'Choose another outbox.publication_name. Give it to the connector too, and to oneTable(slot, publication) in every service before you repair, or their events are sent twice.';
     ELSIF NOT pg_has_role(pub.pubowner, 'USAGE') THEN
       RAISE EXCEPTION 'Role % does not own publication %.', current_user, publication
         USING ERRCODE = 'insufficient_privilege', HINT = format('Run the repair as a member of %s.', pub.pubowner::regrole);

@@ -93,17 +93,23 @@ class ObsoleteFunctionsIT {
         CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql
         AS $$ BEGIN PERFORM public."outbox_emit" ('order', NEW.id, 'Placed', '1'); RETURN NULL; END $$
         """,
+        """
+        CREATE FUNCTION dynamic() RETURNS void LANGUAGE plpgsql
+        AS $$ BEGIN EXECUTE format('SELECT %I(1)', 'outbox_emit'); END $$
+        """,
         "CREATE TRIGGER announce AFTER INSERT ON orders FOR EACH ROW EXECUTE FUNCTION announce()");
     migrate();
 
     assertThat(dropFunctions())
         .satisfiesExactly(
-            warning -> assertThat(warning).contains("routine public.announce() calls one"),
+            warning ->
+                assertThat(warning)
+                    .contains("routine public.announce() names one", "public.dynamic()"),
             warning -> assertThat(warning).contains("view public.marked depends on"));
     database.run("INSERT INTO orders VALUES (1)", "SELECT * FROM marked");
     assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("1");
 
-    database.run("DROP VIEW marked", "DROP FUNCTION announce CASCADE");
+    database.run("DROP VIEW marked", "DROP FUNCTION announce, dynamic CASCADE");
     assertThat(dropFunctions()).isEmpty();
     assertThat(database.texts(OBSOLETE)).isEmpty();
   }
