@@ -78,7 +78,10 @@ class SpringAgentIT {
       matches = "3\\..*",
       disabledReason = "the older agent runs on Spring Boot 3")
   void should_carry_the_trace_with_an_agent_that_cannot_suppress_spans() throws Exception {
-    try (TracedJvm service = new TracedJvm(TracedService.class, List.of(), properties())) {
+    Map<String, Object> properties = properties();
+    // Naming the agent here adds the options that it needs on Java 25.
+    properties.put(TracedJvm.AGENT, System.getProperty(TracedJvm.AGENT));
+    try (TracedJvm service = new TracedJvm(TracedService.class, List.of(), properties)) {
       service.post("/send"); // that agent has no span for the JDK's HTTP server
 
       assertThat(kinds(service, "INSERT INTO invoices"))
