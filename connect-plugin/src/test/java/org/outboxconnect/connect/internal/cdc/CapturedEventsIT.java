@@ -168,19 +168,29 @@ class CapturedEventsIT {
   }
 
   @Test
-  void should_lose_no_event_that_was_written_while_its_outbox_was_excluded() throws Exception {
+  void should_keep_the_order_of_events_that_were_written_while_their_outbox_was_excluded()
+      throws Exception {
     assumeTrue(database.has("SELECT 1 FROM pg_attribute WHERE attname = 'prexcept'"));
     publishAllTables();
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       task.await(0);
     }
-    database.run("ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE outbox)");
-    database.write("outbox_write", 1, 2);
-    database.run("ALTER PUBLICATION outbox SET ALL TABLES");
-    database.write("outbox_write", 3, 4);
+    String ofOneAggregate =
+        "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(n)) FROM generate_series(%d, %d) AS n";
+    database.run(
+        "ALTER PUBLICATION outbox SET ALL TABLES EXCEPT (TABLE outbox)",
+        ofOneAggregate.formatted(1, 2),
+        "ALTER PUBLICATION outbox SET ALL TABLES",
+        ofOneAggregate.formatted(3, 4));
+    assertThat(
+            database.texts(
+                "SELECT count(*) FROM pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')"
+                    + " WHERE get_byte(data, 0) = ascii('I') AND position('Placed' IN data) > 0"))
+        .as("the events that the slot has")
+        .containsExactly("2");
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      assertThat(task.await(4)).containsExactlyInAnyOrder(1, 2, 3, 4);
+      assertThat(task.await(4)).isEqualTo(range(1, 4));
     }
   }
 
