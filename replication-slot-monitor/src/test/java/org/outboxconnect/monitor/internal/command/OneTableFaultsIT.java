@@ -142,6 +142,38 @@ class OneTableFaultsIT {
         .isEqualTo(publication);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox", "billing"})
+  void should_report_a_table_that_its_publication_excludes(String name) throws Exception {
+    sql(
+        "SELECT pg_drop_replication_slot('outbox')",
+        "ALTER PUBLICATION outbox RENAME TO renamed",
+        "ALTER PUBLICATION renamed RENAME TO " + name,
+        "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name),
+        "SET outbox.publication_name = " + name,
+        "SET outbox.gap_until = 'now'",
+        script("acknowledge.sql"));
+    assertThat(faults()).isEmpty();
+
+    sql(
+        "ALTER PUBLICATION %s DROP TABLE outbox".formatted(name),
+        "ALTER PUBLICATION %s SET ALL TABLES EXCEPT (TABLE outbox)".formatted(name));
+
+    assertThat(only(Condition.PUBLICATION_WRONG).cause())
+        .contains("publication [%s] does not contain the outbox".formatted(name));
+  }
+
+  @Test
+  void should_not_take_a_replica_that_excludes_the_table_for_its_relay() throws Exception {
+    sql(
+        "SELECT pg_drop_replication_slot('outbox')",
+        "DROP PUBLICATION outbox",
+        "CREATE PUBLICATION replica FOR ALL TABLES EXCEPT (TABLE outbox)",
+        "SELECT pg_create_logical_replication_slot('replica', 'pgoutput')");
+
+    assertThat(poll().outboxes()).isEmpty();
+  }
+
   @Test
   void should_not_guess_the_publication_of_a_table_beside_two_others() throws Exception {
     sql(SECOND);

@@ -20,6 +20,10 @@ final class StandaloneTableProbe {
    * is in no publication, so the query also considers tables that no publication lists. Unless such
    * a table is named {@code outbox}, it must have a primary key, which a mere copy of the rows
    * lacks. The tables of a full installation are omitted, and so are those that it has adopted.
+   *
+   * <p>If no publication lists a table, one that excludes it from {@code FOR ALL TABLES} counts as
+   * its own if it has the default name or publishes only inserts. A replica's publication does
+   * neither.
    */
   private static final String TABLES =
       """
@@ -43,7 +47,12 @@ final class StandaloneTableProbe {
              ARRAY(SELECT p.pubname::text FROM pg_catalog.pg_publication AS p
                    JOIN %1$s AS r ON r.prpubid = p.oid AND r.prrelid = c.oid
                    WHERE NOT EXISTS (SELECT FROM %1$s AS other
-                                     WHERE other.prpubid = p.oid AND other.prrelid NOT IN (SELECT oid FROM outbox))) AS own_publications
+                                     WHERE other.prpubid = p.oid AND other.prrelid NOT IN (SELECT oid FROM outbox))
+                   UNION ALL
+                   SELECT p.pubname::text FROM pg_catalog.pg_publication AS p
+                   JOIN pg_catalog.pg_publication_rel AS r ON r.prpubid = p.oid AND r.prrelid = c.oid
+                   WHERE p.puballtables AND NOT c.is_listed
+                     AND (p.pubname = 'outbox' OR NOT (p.pubupdate OR p.pubdelete))) AS own_publications
       FROM outbox AS c
       JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
       ORDER BY n.nspname, c.relname

@@ -17,7 +17,8 @@ import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
  * @param publications all publications of the database. Each entry says whether the publication
  *     includes this table, and whether it publishes inserts
  * @param ownPublications the names of the publications that list this table, and only tables with
- *     the columns of an outbox
+ *     the columns of an outbox. For an unlisted table, they include an outbox's publication that
+ *     excludes it
  * @param isListed whether any publication lists this table by name
  * @param stayed the rows that stayed in the table, because no slot would have carried them
  */
