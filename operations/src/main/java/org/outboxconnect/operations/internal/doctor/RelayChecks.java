@@ -20,6 +20,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
  * Finds the connector of each outbox, and checks the connector's settings. It also compares the
@@ -27,6 +28,7 @@ import org.outboxconnect.operations.internal.server.Readers;
  */
 record RelayChecks(Context context, Report report) {
 
+  private static final String PUBLICATION = "publication.name";
   private static final Set<String> NOT_ABOUT_DELIVERY =
       Set.of("secret-in-plain-text", "topic-with-one-replica");
 
@@ -122,7 +124,7 @@ record RelayChecks(Context context, Report report) {
         reported.add(finding.severity() == Severity.REFUSED ? finding.key() : "");
       }
     }
-    validate(connector, reported);
+    validate(relay, reported);
     binaryPayloads(relay);
   }
 
@@ -146,7 +148,8 @@ record RelayChecks(Context context, Report report) {
     }
   }
 
-  private void validate(Connector connector, Set<String> reported) {
+  private void validate(Relay relay, Set<String> reported) throws SQLException {
+    Connector connector = relay.connector();
     for (Map.Entry<String, List<String>> errors :
         context.connect().validate(connector.config()).entrySet()) {
       String key = errors.getKey();
@@ -160,11 +163,27 @@ record RelayChecks(Context context, Report report) {
               "connector-invalid",
               Relay.subject(connector),
               error.problem().startsWith(key) ? error.problem() : key + ": " + error.problem(),
-              "The task fails, at the latest when it restarts",
+              key.equals(PUBLICATION) && readsTable(relay)
+                  ? "The task delivers from the table, but the worker refuses each change of the connector"
+                  : "The worker refuses these settings, and the task can fail, at the latest when it restarts",
               error.hint());
         }
       }
     }
+  }
+
+  /** Whether the connector has the registered publication of an outbox, and that has a fault. */
+  private boolean readsTable(Relay relay) throws SQLException {
+    String publication = relay.connector().model().setting(PUBLICATION, "outbox");
+    for (Outbox outbox : relay.outboxes()) {
+      OutboxProblem problem = outbox.problem(context.database());
+      if (outbox.publications().contains(publication)
+          && problem != null
+          && problem.code().startsWith("publication_")) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Maps each conflict between connectors to the first relay without which it would differ. */

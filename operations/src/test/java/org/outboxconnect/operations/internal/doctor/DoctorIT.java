@@ -61,7 +61,8 @@ class DoctorIT {
 
     assertThat(shop.ctl().run("doctor").exits(1).out())
         .contains("WARNING outbox-problem (public.outbox)", "Impact: ", "outboxctl recover")
-        .doesNotContain("connector-failed", "slot-inactive")
+        .contains("connector-invalid", "The task delivers from the table")
+        .doesNotContain("connector-failed", "slot-inactive", "The task fails")
         .doesNotContain(shop.rest().config(shop.name()).get("database.password").asText());
     shop.append(4, 4, 1);
     assertThat(shop.records(shop.topic(), 4)).as("delivered from the table").hasSize(4);
