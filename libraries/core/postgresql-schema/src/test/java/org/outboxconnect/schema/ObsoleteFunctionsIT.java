@@ -105,7 +105,9 @@ class ObsoleteFunctionsIT {
             warning ->
                 assertThat(warning)
                     .contains("routine public.announce() names one", "public.dynamic()"),
-            warning -> assertThat(warning).contains("view public.marked depends on"));
+            warning ->
+                assertThat(warning)
+                    .contains("mark_published stays, because view public.marked depends on"));
     database.run("INSERT INTO orders VALUES (1)", "SELECT * FROM marked");
     assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("1");
 
