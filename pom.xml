@@ -143,6 +143,7 @@
     <spring-cloud-stream.version>5.1.1</spring-cloud-stream.version>
     <!-- The last line that speaks the API of the registry in AvroRegistryIT. -->
     <apicurio.version>2.6.13.Final</apicurio.version>
+    <!-- The last of line 4: 5.2.5 needs micronaut-core-bom 5.2.12, which does not resolve. -->
     <micronaut-data.version>4.14.4</micronaut-data.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <jooq.version>3.21.10</jooq.version>
@@ -723,7 +724,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.11.0</version>
+          <version>2.11.1</version>
           <executions>
             <execution>
               <id>sdk-licenses</id>

@@ -54,6 +54,7 @@
     <dependency>
       <groupId>io.zonky.test</groupId>
       <artifactId>embedded-postgres</artifactId>
+      <!-- 2.2.3 needs binaries of PostgreSQL 14.25 that do not resolve for every platform. -->
       <version>2.2.2</version>
       <scope>test</scope>
     </dependency>
