@@ -108,7 +108,7 @@ groups:
         labels: {severity: warning}
         annotations: &OutboxFallbackRows
           summary: 'Events in {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} have stayed in the table'
-          description: 'These events are stored but not delivered. They were written while a one-table setup had no working slot. Run schema/one-table/repair.sql.'
+          description: 'These events are stored but not delivered. They were written while a one-table setup had no working slot or publication. Run schema/one-table/repair.sql.'
           runbook_url: docs/runbooks/OutboxFallbackRows.md
       - alert: OutboxFallbackRows
         expr: subject:outbox_finding_severity:held{finding="fallback_rows"} == 3
@@ -119,8 +119,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The schema of {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} needs an upgrade'
-          description: 'Until outboxctl install has upgraded it, the loss of the slot can lose events, and the CDC connector of this release cannot start.'
+          summary: 'The schema of an outbox on {{ $labels.server }} needs an upgrade'
+          description: 'Until outboxctl install has upgraded it, the relays of this release deliver no events, and the monitor cannot watch it.'
           runbook_url: docs/runbooks/OutboxSchemaOutdated.md
       - alert: OutboxVacuumBlocked
         expr: subject:outbox_finding_severity:held{finding="vacuum_blocked"} >= 2
@@ -181,7 +181,7 @@ groups:
           runbook_url: docs/runbooks/OutboxCanaryNotArriving.md
 
       # Slots. A lost or missing slot and a wrong publication are warnings where every event keeps its row until Kafka has it.
-      # They are critical in the one-table setup, on a schema before V37, and for a slot without a known outbox.
+      # They are critical in the one-table setup, and for a slot without a known outbox.
       - alert: OutboxSlotLost
         expr: subject:outbox_finding_severity:held{finding="slot_lost"} == 2
         for: 1m
@@ -197,7 +197,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
+          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotUnreserved
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="unreserved"}) == 1
@@ -220,7 +220,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
+          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotGap
         expr: subject:outbox_finding_severity:held{finding="gap"} == 3

@@ -2497,7 +2497,7 @@ tests:
           - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql.'
               runbook_url: docs/runbooks/OutboxSlotLost.md
       - eval_time: 50m
         alertname: OutboxSlotLost
@@ -2505,5 +2505,5 @@ tests:
           - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. On a schema before V37, run outboxctl install.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql.'
               runbook_url: docs/runbooks/OutboxSlotLost.md

@@ -55,7 +55,7 @@ tests:
     input_series:
       - *monitor
       - *up
-      - {series: 'outbox_finding_severity{server="main",finding="schema_outdated",schema="public",table="outbox"}', values: 2+0x20}
+      - {series: 'outbox_finding_severity{server="main",finding="schema_outdated"}', values: 2+0x20}
       - {series: 'outbox_finding_severity{server="main",finding="vacuum_blocked",schema="public",table="outbox"}', values: 2+0x20}
     promql_expr_test:
       - {eval_time: 14m, expr: *firing, exp_samples: []}

@@ -20,12 +20,12 @@ class OldSchemaIT {
   @Test
   void should_poll_only_after_the_upgrade() throws Exception {
     try (PollingDatabase database = new PollingDatabase()) {
-      database.run(STATE_VERSION.formatted(31));
+      database.run(STATE_VERSION.formatted(36));
       database.write("a", "1");
 
       try (DrivenTask task = new DrivenTask(database.settings())) {
         assertThat(task.rest(2)).isEmpty();
-        database.run(STATE_VERSION.formatted(32));
+        database.run(STATE_VERSION.formatted(37));
 
         assertThat(DrivenTask.payloads(task.await(1))).containsExactly("1");
       }

@@ -75,9 +75,8 @@ class PartialUpgradeIT {
     runRelease(CONVERTED);
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
     pipeline.writers.startLoad();
-    awaitPolledEvents();
-    List<Event> waiting =
-        pipeline.writers.committed().stream().filter(event -> !isPolled(event)).toList();
+    pipeline.writers.awaitProgress();
+    List<Event> waiting = List.copyOf(pipeline.writers.committed());
     assertThat(pipeline.topics.undelivered(waiting)).isNotEmpty().isEqualTo(waiting);
 
     pipeline.upgrade();

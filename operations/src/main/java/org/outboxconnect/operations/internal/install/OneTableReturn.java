@@ -90,7 +90,6 @@ final class OneTableReturn {
       throw CommandException.usage("--to-one-table changes the connector", "add --connect");
     }
     ServerCheck.requireCompleteSlots(database);
-    Registry.requireConverted(database);
     Outbox outbox = outbox();
     Connector connector = connector(outbox);
     Rendered result = Rendered.copyOf(connector);

@@ -109,7 +109,6 @@ public final class UninstallCommand extends Subcommand {
     } else if (inboxOnly) {
       planInbox(plan, context.database(), migrations);
     } else {
-      Registry.requireConverted(context.database());
       planOutbox(plan, control, migrations);
     }
     if (discard && !plan.isEmpty()) {

@@ -54,6 +54,15 @@ final class Upgrade {
         WHERE pubname = %s || substr(slot_name, %d) AND age(publication.xmin) > age(catalog_xmin))
       """;
 
+  /** The migration that refuses while a view depends on {@code outbox_status}. */
+  private static final int REPLACES_STATUS = 39;
+
+  private static final String VIEWS_OF_STATUS =
+      """
+      SELECT DISTINCT ev_class::regclass::text FROM pg_depend JOIN pg_rewrite ON classid = 'pg_rewrite'::regclass AND pg_rewrite.oid = objid
+      WHERE refclassid = 'pg_class'::regclass AND refobjid = to_regclass(quote_ident(?) || '.outbox_status') AND ev_class <> refobjid
+      """;
+
   private static final Pattern SETTING =
       Pattern.compile("outbox\\.(keep_constraints|subscribers_ready|no_direct_writes)=\\w+");
 
@@ -102,6 +111,13 @@ final class Upgrade {
    */
   void plan(ConnectorOptions options, boolean isScript) throws SQLException {
     passSettings();
+    if (migrations.installed() < REPLACES_STATUS) {
+      for (String view : database.texts(VIEWS_OF_STATUS, migrations.schema())) {
+        plan.warn(
+            "Outbox V%d will refuse, because %s depends on outbox_status. [Hint: drop it first, and create it again after the upgrade]"
+                .formatted(REPLACES_STATUS, view));
+      }
+    }
     for (Outbox outbox : outboxes) {
       if (outbox.usesSlot()) {
         findStopped(outbox, isScript ? List.of() : readers(outbox, options), isScript);

@@ -26,7 +26,6 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
-import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
@@ -98,7 +97,6 @@ public final class RecoverCommand extends Subcommand {
     new PostgresAdmin(database).requireSupported();
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
-      Registry.requireConverted(database);
       Registration.requireOwners(database);
       Registration.planRestore(registration);
     } else {

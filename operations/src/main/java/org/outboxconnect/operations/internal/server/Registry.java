@@ -3,7 +3,6 @@ package org.outboxconnect.operations.internal.server;
 import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
-import org.outboxconnect.operations.internal.cli.CommandException;
 
 /**
  * Lists the outboxes in the table {@code outbox_registry}. If the database has several
@@ -112,15 +111,6 @@ public final class Registry {
   public static boolean isConverted(PostgresDatabase database) throws SQLException {
     return !database.holds(
         "SELECT true FROM pg_class AS registry JOIN pg_class AS marks USING (relnamespace) WHERE registry.oid = to_regclass('outbox_registry') AND marks.relname = 'outbox_marks' AND marks.relkind = 'r'");
-  }
-
-  /** Refuses the command unless {@link #isConverted}. */
-  public static void requireConverted(PostgresDatabase database) throws SQLException {
-    if (!isConverted(database)) {
-      throw CommandException.refused(
-          "The outbox is older than V" + CONVERTED_VERSION,
-          "first run `outboxctl install`, whose upgrade also replaces a broken slot or publication");
-    }
   }
 
   /** Returns the registered outbox with this table name. The name must include the schema. */

@@ -21,7 +21,6 @@ import org.outboxconnect.operations.internal.install.ServerCheck;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Registry;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -92,7 +91,7 @@ public final class SpillCommand extends Subcommand {
   private static void requirePrivileges(Context context) throws SQLException {
     PostgresDatabase database = context.database();
     if (!database.holds(
-        "SELECT has_function_privilege('outbox_spill_obstacle(text)', 'EXECUTE') AND coalesce(has_function_privilege(to_regprocedure('outbox_note_spill_check(text)'), 'EXECUTE'), true)")) {
+        "SELECT has_function_privilege('outbox_spill_obstacle(text)', 'EXECUTE') AND has_function_privilege('outbox_note_spill_check(text)', 'EXECUTE')")) {
       throw CommandException.refused(
           "Role [%s] may not spill".formatted(database.url().user()),
           "use the connector's login, or one with REPLICATION, %s and pg_signal_backend"
@@ -132,7 +131,7 @@ public final class SpillCommand extends Subcommand {
     List<StalledSlot> candidates = new ArrayList<>();
     for (Map.Entry<String, String> names : publications.entrySet()) {
       StalledSlot slot = new StalledSlot(database, names.getKey(), names.getValue());
-      if (!change.isDryRun() && Registry.isConverted(database)) {
+      if (!change.isDryRun()) {
         slot.noteCheck();
       }
       if (isCandidate(plan, slot, threshold)) {

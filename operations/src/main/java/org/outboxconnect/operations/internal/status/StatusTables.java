@@ -1,7 +1,5 @@
 package org.outboxconnect.operations.internal.status;
 
-import static java.util.Objects.requireNonNullElse;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -82,8 +80,7 @@ record StatusTables(Context context, Cluster cluster, ServerSample server) {
   }
 
   private static OutboxRow row(RelayStatus status, List<String> connectors) {
-    RelayStatus.Pending pending =
-        requireNonNullElse(status.pending(), new RelayStatus.Pending(null, null));
+    RelayStatus.Pending pending = status.pending();
     Duration delay = status.relayDelay();
     return new OutboxRow(
         status.table(),

@@ -65,7 +65,7 @@ class AdviceIT {
             "status", "doctor", "recover --yes", "spill --yes", "parked list", "uninstall --yes")) {
       assertThat(ctl.run(command.split(" ")).exits(1).text())
           .as(command)
-          .contains("The outbox in schema public is older than V32", "outboxctl install");
+          .contains("The outbox in schema public is older than V37", "outboxctl install");
     }
   }
 

@@ -126,13 +126,32 @@ class UpgradeIT {
 
   @Test
   void should_name_install_in_the_commands_that_need_the_conversion() throws Exception {
-    for (String command : List.of("spill", "drop-slot", "recover", "uninstall")) {
-      assertThat(shop.ctl().withoutConnect().run(command, "--yes").exits(1).err())
+    for (String command :
+        List.of(
+            "status",
+            "doctor",
+            "spill --yes",
+            "drop-slot --yes",
+            "recover --yes",
+            "uninstall --yes")) {
+      assertThat(shop.ctl().withoutConnect().run(command.split(" ")).exits(1).text())
+          .as(command)
           .contains("older than V37", "outboxctl install");
     }
 
     assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'outbox'"))
         .isNotEmpty();
+  }
+
+  @Test
+  void should_foresee_that_a_view_of_the_status_stops_it() throws Exception {
+    Ctl alone = shop.ctl().withoutConnect();
+    assertThat(alone.run("install", "--dry-run").exits(0).text()).doesNotContain("will refuse");
+
+    shop.run("CREATE VIEW dashboard AS SELECT relay FROM outbox_status");
+
+    assertThat(alone.run("install", "--dry-run").exits(0).text())
+        .contains("V39 will refuse", "dashboard");
   }
 
   @Test

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
@@ -40,22 +39,6 @@ class AgreementIT {
           .contains("TimeoutException", Condition.PUBLISH_ERRORS.runbook());
       assertThat(ctl().run(command, "--ignore", "publish-errors").exits(0).text())
           .doesNotContain("TimeoutException");
-    }
-  }
-
-  @Test
-  void should_fail_when_the_connector_waits_for_the_upgrade_of_the_schema() throws Exception {
-    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 32)) {
-      db.run(script.text());
-    }
-    db.run(
-        "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')",
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-        "SELECT outbox_set_relay('cdc')");
-
-    for (String command : List.of("status", "doctor")) {
-      assertThat(ctl().run(command).exits(1).out())
-          .contains("schema-outdated", "outboxctl install");
     }
   }
 

@@ -31,7 +31,6 @@ record OutboxJson(Fields fields) {
   }
 
   private void status(RelayStatus status) throws IOException {
-    RelayStatus.Pending pending = status.pending();
     fields
         .text("relay", status.relay())
         .texts("slots", status.slots())
@@ -43,8 +42,8 @@ record OutboxJson(Fields fields) {
         .text("problem", status.problem())
         .text("problem_code", status.problemCode())
         .text("possible_gap", status.possibleGap())
-        .count("pending_rows", pending == null ? null : pending.rows())
-        .count("table_bytes", pending == null ? null : pending.tableBytes());
+        .count("pending_rows", status.pending().rows())
+        .count("table_bytes", status.pending().tableBytes());
   }
 
   private void statistics(OutboxStatistics statistics) throws IOException {

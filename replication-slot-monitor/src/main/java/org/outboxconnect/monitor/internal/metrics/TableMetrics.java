@@ -33,17 +33,17 @@ final class TableMetrics {
           .gauge(
               "outbox_table_pending_rows",
               null,
-              "Rows that the relay has neither deleted nor marked; an estimate above 10000, absent before schema V37",
+              "Rows that the relay has neither deleted nor marked; an estimate above 10000",
               table -> pending(table).map(RelayStatus.Pending::rows).orElse(null))
           .gauge(
               "outbox_table_size_bytes",
               BYTES,
-              "Size of the outbox table with its indexes and partitions; absent before schema V37",
+              "Size of the outbox table with its indexes and partitions",
               table -> pending(table).map(RelayStatus.Pending::tableBytes).orElse(null))
           .gauge(
               "outbox_table_kept_rows",
               null,
-              "Rows that stayed in the table of a one-table setup because no working slot existed",
+              "Rows that stayed in the table of a one-table setup because the slot or the publication did not work",
               table -> table.outbox().sample().kept().map(WaitingRows::count).orElse(null))
           .gauge(
               "outbox_table_oldest_kept_age_seconds",

@@ -116,8 +116,9 @@ class DiscoveryIT {
     for (String missing : List.of("outbox_installed_version", "outbox_read_status")) {
       sql("DROP FUNCTION %s CASCADE".formatted(missing));
       assertThat(check(poll()).line())
-          .startsWith("UNKNOWN")
-          .contains("is older than V32", "outboxctl install");
+          .startsWith("WARNING")
+          .contains("is older than V37", "outboxctl install");
+      assertThat(kinds(poll())).contains(Condition.SCHEMA_OUTDATED);
     }
   }
 

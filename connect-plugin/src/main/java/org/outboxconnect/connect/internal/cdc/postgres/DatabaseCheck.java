@@ -62,9 +62,6 @@ public final class DatabaseCheck {
         WHERE slot_name = ?::name AND database = current_database() AND two_phase AND wal_status <> 'lost')
       """;
 
-  /** The migration that keeps every row pending until the connector settles it. */
-  private static final int OLDEST_SCHEMA = 37;
-
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
   /**
@@ -193,13 +190,14 @@ public final class DatabaseCheck {
   }
 
   private void requireCurrent(CdcConnection database, String installation) throws SQLException {
-    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA)) {
+    if (Installations.isOlderThan(
+        database.jdbc(), installation, "outbox", Installations.OLDEST_OUTBOX)) {
       problems.add(
           0,
           new Problem(
               CdcConfig.DATABASE,
               "the outbox in schema %s is older than V%d, so its events wait"
-                  .formatted(installation, OLDEST_SCHEMA),
+                  .formatted(installation, Installations.OLDEST_OUTBOX),
               "run outboxctl install"));
     } else if (!database.mayCall(installation, "outbox_cdc_settle")) {
       problems.add(

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param pending the outbox's pending rows; null on a PostgreSQL schema before V37
+ * @param pending the outbox's pending rows
  * @param isPublished whether a PostgreSQL publication includes the table
  */
 public record RelayStatus(
@@ -49,7 +49,7 @@ public record RelayStatus(
     @Nullable String problemCode,
     List<Instance> instances,
     String roleSuffix,
-    @Nullable Pending pending,
+    Pending pending,
     boolean isPublished) {
 
   /** Copies the lists. */
@@ -138,7 +138,7 @@ public record RelayStatus(
 
   /** The number of pending rows; 0 if it is unknown. */
   public long waiting() {
-    return pending == null || pending.rows() == null ? 0 : pending.rows();
+    return pending.rows() == null ? 0 : pending.rows();
   }
 
   /** Whether a relay has ever registered for the outbox, or a publication has included it. */
@@ -146,21 +146,8 @@ public record RelayStatus(
     return !relay.equals("unknown") || possibleGap != null || isPublished;
   }
 
-  /**
-   * Whether every event's row stays until Kafka has acknowledged the event, as it does from V37 on.
-   * No fault of a slot or publication can then lose an event.
-   */
-  public boolean keepsRows() {
-    return pending != null;
-  }
-
   /** Whether a fault of the slot or publication makes the connector deliver from the table. */
   public boolean readsTable() {
-    return keepsRows() && hasSlotProblem();
-  }
-
-  /** Whether the problem is a fault of the slot or publication. */
-  public boolean hasSlotProblem() {
     return problemCode != null
         && (problemCode.startsWith("slot_") || problemCode.startsWith("publication_"));
   }

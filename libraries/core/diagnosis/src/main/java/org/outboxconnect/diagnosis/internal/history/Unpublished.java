@@ -14,8 +14,7 @@ import org.outboxconnect.storeadmin.internal.RelayStatus;
 
 /**
  * Computes how long the events of an outbox have waited for their relay. The time comes from the
- * view {@code outbox_status}. If the schema or the connector is too old to report progress there,
- * the time is estimated.
+ * view {@code outbox_status}. If no relay reports its progress there, the time is estimated.
  */
 public final class Unpublished {
 
@@ -52,9 +51,9 @@ public final class Unpublished {
    * the table if the outbox is polled. The age is normally the relay's delay in the view {@code
    * outbox_status}. If the view reports no progress of the relay, the age is read from the table.
    *
-   * <p>In the one-table setup, and before V37, a writer deletes its {@code TRANSIENT} rows at once,
-   * so their age has to be estimated. The estimate is the time for which the table's count of
-   * inserts has grown while the relay has confirmed nothing to the slot.
+   * <p>In the one-table setup, a writer deletes its {@code TRANSIENT} rows at once, so their age
+   * has to be estimated. The estimate is the time for which the table's count of inserts has grown
+   * while the relay has confirmed nothing to the slot.
    *
    * @param outbox the data that the latest poll has read about the outbox
    * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is

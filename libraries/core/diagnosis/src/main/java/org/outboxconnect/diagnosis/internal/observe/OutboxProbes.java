@@ -90,17 +90,15 @@ record OutboxProbes(
         switch (outbox.mode()) {
           case POLLING, TRANSIENT -> table.unmarked(session, status);
           case RETAINED, CDC ->
-              status != null && status.keepsRows()
-                  ? table.unmarked(session, status)
-                  : behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
+              status != null ? table.unmarked(session, status) : behindSlot(outbox);
           case ONE_TABLE -> stayed.read(session, table);
         },
         status,
         null);
   }
 
-  private Reading<WaitingRows> behindSlot(OutboxWatch outbox, Optional<Duration> reported) {
-    Optional<Duration> known = reported.or(() -> Optional.ofNullable(outbox.slot()).flatMap(lag));
+  private Reading<WaitingRows> behindSlot(OutboxWatch outbox) {
+    Optional<Duration> known = Optional.ofNullable(outbox.slot()).flatMap(lag);
     if (known.isEmpty()) {
       return Reading.unknown(
           Reason.NOT_APPLICABLE, "the slot does not exist, or has no history yet");

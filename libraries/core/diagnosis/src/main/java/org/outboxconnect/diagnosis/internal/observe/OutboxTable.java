@@ -168,7 +168,7 @@ record OutboxTable(String schema, String table) {
    * age of the oldest row matters most.
    *
    * <p>The monitor uses this method only where a null in {@code published_at} proves that the row
-   * is waiting. That is true under polling, and for every outbox from V37 on.
+   * is waiting. That is true under polling, and for every registered outbox.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
@@ -185,11 +185,10 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows that the CDC relay has yet to publish, for an outbox that is not known to have
-   * the schema V37. Before V37, {@code published_at} is set only some time after a row was
-   * published, so a null in that column does not prove that the row is waiting. {@code lag} is the
-   * age of the oldest WAL that the relay has not confirmed to its slot. A row that is older than
-   * {@code lag} is taken to be published, and is not counted.
+   * Counts the rows that the CDC relay has yet to publish, for an outbox whose status is unknown.
+   * Nothing may mark its published rows, so a null in {@code published_at} does not prove that the
+   * row is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to
+   * its slot. A row that is older than {@code lag} is taken to be published, and is not counted.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

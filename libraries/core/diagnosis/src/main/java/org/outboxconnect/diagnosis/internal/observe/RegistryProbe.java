@@ -147,10 +147,7 @@ final class RegistryProbe {
   }
 
   private static Reading<Integer> tooOld(Schema home) {
-    return Reading.unknown(
-        Reason.FAILED,
-        "%s. [Hint: %s]"
-            .formatted(SchemaPart.OUTBOX.tooOld(home.quoted()), SchemaPart.OUTBOX.upgradeHint()));
+    return Reading.unknown(Reason.SCHEMA_OUTDATED, SchemaPart.OUTBOX.tooOld(home.quoted()));
   }
 
   private static Registered registered(Schema home, Row row) throws SQLException {

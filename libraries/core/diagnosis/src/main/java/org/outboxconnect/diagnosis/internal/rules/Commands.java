@@ -139,18 +139,9 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return of(null).forOutbox(before, "spill", outbox);
   }
 
-  /**
-   * Creates the command that repairs a slot or publication. A schema before V37 has to be upgraded,
-   * which also restores the events that it has stored.
-   */
+  /** Creates the command that repairs a slot or publication. */
   Command repair(String before, @Nullable RelayStatus outbox) {
-    return outbox == null || outbox.keepsRows()
-        ? outboxctl(before, "recover", schema(outbox)).see("docs/operations/slot-recovery.md")
-        : upgrade(before, outbox);
-  }
-
-  Command upgrade(String before, RelayStatus outbox) {
-    return forOutbox(before, "install", outbox).see("docs/operations/upgrading.md");
+    return outboxctl(before, "recover", schema(outbox)).see("docs/operations/slot-recovery.md");
   }
 
   /** Creates a request about the connector, or only names its purpose if that is unknown. */

@@ -134,10 +134,8 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return Diagnosis.of(
             POSSIBLE_GAP,
             "Events may have been lost: " + status.possibleGap(),
-            status.keepsRows()
-                ? text(
-                    "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself")
-                : commands.upgrade("First restore the stored events with ", status),
+            text(
+                "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself"),
             text(
                 "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)"),
             call("Then acknowledge the gap as " + housekeeper(), "outbox_clear_gap", ""))

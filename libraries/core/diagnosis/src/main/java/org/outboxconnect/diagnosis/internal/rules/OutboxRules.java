@@ -71,7 +71,6 @@ public record OutboxRules(
     outbox.statistics().value().flatMap(this::vacuumBlocked).ifPresent(all::add);
     RelayStatus status = outbox.status();
     if (status != null) {
-      outdated(status).ifPresent(all::add);
       problem(status, late.isPresent()).ifPresent(all::add);
       all.addAll(new EventRules(status, limits, commands).diagnoses());
       DelayRules.noRelay(status).ifPresent(all::add);
@@ -211,7 +210,7 @@ public record OutboxRules(
   private Optional<Diagnosis> stayed(WaitingRows rows) {
     return Diagnosis.of(
             FALLBACK_ROWS,
-            "Not published for up to %s: %s stayed in the table because no working slot existed"
+            "Not published for up to %s: %s stayed in the table because the slot or the publication did not work"
                 .formatted(time(rows.oldest()), events(rows.count())),
             oneTable().sendRows())
         .at(new Delay(rows.oldest(), false).severity(limits).atLeast(Severity.WARNING))
@@ -244,15 +243,6 @@ public record OutboxRules(
                     : Severity.INFO));
   }
 
-  /** Diagnoses a CDC outbox before V37. Polling works on such a schema, so it is not reported. */
-  private Optional<Diagnosis> outdated(RelayStatus status) {
-    return Diagnosis.of(
-            Condition.SCHEMA_OUTDATED,
-            "The loss of the slot can lose events, and this release's connector cannot start: the schema is older than V37",
-            commands.upgrade("Upgrade it with ", status))
-        .when(!status.keepsRows() && !outbox.slots().isEmpty());
-  }
-
   private static @Nullable OutboxProblem problemOf(RelayStatus status) {
     return status.problem() == null
         ? null
@@ -279,9 +269,7 @@ public record OutboxRules(
     return Diagnosis.of(
             NEEDS_REPAIR,
             new Hinted(problem.text(), "").problem(),
-            status.hasSlotProblem() && !status.keepsRows()
-                ? commands.upgrade("To repair it, run ", status)
-                : text("To repair it, " + problem.remedy(commands.forRemedy(status))))
+            text("To repair it, " + problem.remedy(commands.forRemedy(status))))
         .at(isWarning ? Severity.WARNING : Severity.CRITICAL)
         .when(!(problem.needsRecovery() && (maybePolled || reportedForSlot)));
   }

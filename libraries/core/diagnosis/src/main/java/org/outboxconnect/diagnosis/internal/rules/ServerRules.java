@@ -81,7 +81,14 @@ public final class ServerRules {
       ServerSample sample, boolean isCovered, boolean seesOutbox) {
     Discovery discovery = sample.discovery();
     Reading<Integer> outboxes = discovery.outboxes();
-    if (outboxes.hasFailed() && outboxes instanceof Reading.Unknown<Integer> failure) {
+    if (outboxes.whyUnknown().equals(Optional.of(Reading.Reason.SCHEMA_OUTDATED))) {
+      return Optional.of(
+          Diagnosis.of(
+              Condition.SCHEMA_OUTDATED,
+              outboxes.explanation()
+                  + ", so its events cannot be watched until outboxctl install has run",
+              "Upgrade it with `outboxctl install` (docs/operations/upgrading.md)"));
+    } else if (outboxes.hasFailed() && outboxes instanceof Reading.Unknown<Integer> failure) {
       Action action =
           outboxes.isHidden()
               ? text(

@@ -65,7 +65,7 @@ public final class SingleSampleRules {
     boolean isOneTable = sample.outboxesOf(slot.name()).stream().allMatch(OutboxSample::isOneTable);
     boolean mayBeLate =
         sample.outboxesOf(slot.name()).stream()
-            .filter(outbox -> outbox.status() == null || !outbox.status().hasSlotProblem())
+            .filter(outbox -> outbox.status() == null || !outbox.status().readsTable())
             .map(outbox -> Delay.reported(outbox, limits))
             .anyMatch(delay -> delay.isEmpty() || delay.get().severity(limits) != Severity.OK);
     return Diagnosis.of(

@@ -31,8 +31,8 @@ final class SlotRules {
       "After a failover, prepare the standby for the next one (docs/operations/failover.md)";
 
   /**
-   * Tells the operator which events to write again after the slot of a schema before V37 was lost.
-   * An event that the upgrade restores and that is also written again would arrive twice.
+   * Tells the operator which events to write again after the loss of a slot whose outbox's status
+   * is unknown. An event that is still in the table and is also written again would arrive twice.
    */
   private static final String WRITE_ONLY_THE_GAP =
       "Write events again only if `outboxctl status` then reports a possible gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";

@@ -104,7 +104,7 @@ public record OutboxSample(
    * Whether the outbox is known to keep each event's row until Kafka has acknowledged the event.
    */
   public boolean keepsRows() {
-    return !isOneTable() && status != null && status.keepsRows();
+    return !isOneTable() && status != null;
   }
 
   /**

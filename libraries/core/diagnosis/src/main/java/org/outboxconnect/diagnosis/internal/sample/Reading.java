@@ -33,7 +33,9 @@ public sealed interface Reading<T> {
      */
     NOT_APPLICABLE,
     /** The server answers, but too few replicas confirm its writes. */
-    NOT_REPLICATING
+    NOT_REPLICATING,
+    /** The installation's schema is too old for this release. */
+    SCHEMA_OUTDATED
   }
 
   /**

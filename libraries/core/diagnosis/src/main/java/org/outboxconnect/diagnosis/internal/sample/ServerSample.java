@@ -102,7 +102,7 @@ public record ServerSample(
   public Optional<RelayStatus> spillable(String slot) {
     return outboxesOf(slot).stream()
         .flatMap(outbox -> Stream.ofNullable(outbox.status()))
-        .filter(status -> status.isCdc() && status.keepsRows())
+        .filter(RelayStatus::isCdc)
         .findFirst();
   }
 

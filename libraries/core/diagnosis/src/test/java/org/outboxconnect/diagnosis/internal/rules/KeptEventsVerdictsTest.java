@@ -17,7 +17,9 @@ import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 
-/** Faults of a slot, with a schema that keeps each event's row and with an older one. */
+/**
+ * Faults of a slot, for an outbox that keeps each event's row and for one whose status is unknown.
+ */
 class KeptEventsVerdictsTest {
 
   private static final Duration LONG = Duration.ofMinutes(20);
@@ -25,10 +27,10 @@ class KeptEventsVerdictsTest {
   private final Scene scene = Scene.healthy();
 
   @ParameterizedTest
-  @CsvSource({"true, WARNING, creates a new slot", "false, CRITICAL, upgrading.md"})
+  @CsvSource({"true, WARNING, creates a new slot", "false, CRITICAL, slot-recovery.md"})
   void should_claim_a_loss_only_if_rows_are_not_kept(
       boolean keepsRows, Severity severity, String advice) {
-    scene.look.relay = status(keepsRows, null, Duration.ZERO);
+    scene.look.relay = keepsRows ? status(null, Duration.ZERO) : null;
 
     SlotAssessment lost = scene.next(Look::lose);
     SlotAssessment missing = scene.next(look -> look.present = false);
@@ -46,7 +48,7 @@ class KeptEventsVerdictsTest {
   void should_report_an_advanced_slot_only_if_rows_are_not_kept(boolean keepsRows, boolean isGap) {
     scene.look.connector =
         ConnectSamples.of("outbox", "RUNNING", List.of(), new Lsn(scene.look.confirmed));
-    scene.look.relay = status(keepsRows, null, Duration.ZERO);
+    scene.look.relay = keepsRows ? status(null, Duration.ZERO) : null;
 
     assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement(Verdict.GAP).isPresent())
         .isEqualTo(isGap);
@@ -54,7 +56,7 @@ class KeptEventsVerdictsTest {
 
   @Test
   void should_not_miss_a_connector_that_delivers_from_the_table() {
-    scene.look.relay = status(true, "publication_missing", Duration.ZERO);
+    scene.look.relay = status("publication_missing", Duration.ZERO);
     scene.look.publication = new Publication("outbox", false, false, false, null, GapNotes.NONE);
 
     SlotAssessment bypassed = scene.run(LONG, Scene.NOBODY);
@@ -62,13 +64,13 @@ class KeptEventsVerdictsTest {
     assertThat(bypassed).matches(says(Verdict.PUBLICATION_WRONG, Severity.WARNING));
     assertThat(bypassed.judgement(Verdict.NO_CONSUMER)).isEmpty();
 
-    scene.look.relay = status(true, "publication_missing", LONG);
+    scene.look.relay = status("publication_missing", LONG);
     assertThat(scene.next(Scene.NOBODY)).matches(says(Verdict.NO_CONSUMER, Severity.CRITICAL));
   }
 
   @Test
   void should_blame_the_connector_if_events_are_late_beside_a_missing_slot() {
-    scene.look.relay = status(true, "slot_missing", LONG);
+    scene.look.relay = status("slot_missing", LONG);
 
     assertThat(diagnose(scene.next(look -> look.present = false)))
         .singleElement()
@@ -77,14 +79,12 @@ class KeptEventsVerdictsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "true,  slot_undecodable, NEEDS_REPAIR,    WARNING",
-    "true,  relay_unknown,    NEEDS_REPAIR,    WARNING",
-    "true,  rows_unsettled,   NEEDS_REPAIR,    CRITICAL",
-    "false, ,                 SCHEMA_OUTDATED, WARNING"
+    "slot_undecodable, NEEDS_REPAIR,    WARNING",
+    "relay_unknown,    NEEDS_REPAIR,    WARNING",
+    "rows_unsettled,   NEEDS_REPAIR,    CRITICAL"
   })
-  void should_report_the_problems_of_the_outbox(
-      boolean keepsRows, String code, Condition kind, Severity severity) {
-    scene.look.relay = status(keepsRows, code, Duration.ZERO);
+  void should_report_the_problems_of_the_outbox(String code, Condition kind, Severity severity) {
+    scene.look.relay = status(code, Duration.ZERO);
 
     assertThat(diagnose(scene.next(Look::consume)))
         .singleElement()
@@ -103,7 +103,7 @@ class KeptEventsVerdictsTest {
         .diagnoses();
   }
 
-  private static RelayStatus status(boolean keepsRows, String problemCode, Duration delay) {
+  private static RelayStatus status(String problemCode, Duration delay) {
     return new RelayStatus(
         "public",
         "public.outbox",
@@ -120,7 +120,7 @@ class KeptEventsVerdictsTest {
         problemCode,
         List.of(),
         "",
-        keepsRows ? new RelayStatus.Pending(0L, 16_384L) : null,
+        new RelayStatus.Pending(0L, 16_384L),
         true);
   }
 }

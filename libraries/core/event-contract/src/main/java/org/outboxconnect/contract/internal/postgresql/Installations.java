@@ -32,7 +32,7 @@ public final class Installations {
       "pronamespace IN (SELECT pronamespace FROM pg_catalog.pg_proc WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}')";
 
   /** The oldest outbox migration on which the programs of this release work. */
-  public static final int OLDEST_OUTBOX = 32;
+  public static final int OLDEST_OUTBOX = 37;
 
   /**
    * Returns a row if a schema states at least the given version. The query reads the source of the

@@ -229,12 +229,11 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
             outbox));
   }
 
-  /** Returns nothing before V37, which adds {@code outbox_count_pending}. */
   @Override
   public Optional<PendingEvents> pending() {
     return database.call(() ->
         database.holds(
-            "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE') AND to_regprocedure('outbox_count_pending(regclass)') IS NOT NULL"))
+            "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
         ? Optional.of(new PostgresPendingEvents(database, outbox))
         : Optional.empty();
   }

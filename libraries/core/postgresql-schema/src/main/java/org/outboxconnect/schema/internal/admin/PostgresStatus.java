@@ -38,17 +38,11 @@ public record PostgresStatus(PostgresClient database, String table) {
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC
       """;
 
-  /**
-   * Reads the status. The columns that V37 has added are read through JSON, so that they are null
-   * on an older schema.
-   */
   private static final String ROWS =
       """
       SELECT status.*, nspname, relname,
         extract(epoch FROM max_event_age) AS max_event_seconds, extract(epoch FROM relay_delay) AS delay_seconds,
         extract(epoch FROM heartbeat_age) AS heartbeat_seconds,
-        (to_jsonb(status) ->> 'pending_rows')::bigint AS pending_count, (to_jsonb(status) ->> 'table_bytes')::bigint AS table_size,
-        jsonb_exists(to_jsonb(status), 'pending_rows') AS keeps_rows,
         extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
         EXISTS (SELECT FROM pg_catalog.pg_publication AS p LEFT JOIN pg_catalog.pg_publication_rel ON prpubid = p.oid AND prrelid = c.oid
                 WHERE CASE WHEN puballtables THEN pubname = publication_name AND prrelid IS NULL ELSE prrelid IS NOT NULL END) AS published,
@@ -118,10 +112,12 @@ public record PostgresStatus(PostgresClient database, String table) {
       List<RelayStatus> found =
           database.query(
               query(home) + "WHERE c.oid = ?::regclass",
-              row -> read(home, candidate.roleSuffix(), row),
+              row -> {
+                database.requireSupported(SchemaPart.OUTBOX, home);
+                return read(home, candidate.roleSuffix(), row);
+              },
               table);
       if (!found.isEmpty()) {
-        database.requireSupported(SchemaPart.OUTBOX, home);
         return found.get(0);
       }
     }
@@ -159,10 +155,8 @@ public record PostgresStatus(PostgresClient database, String table) {
         problem == null ? null : problem.code(),
         RelayInstance.read(row, "instances").stream().map(RelayInstance::instance).toList(),
         roleSuffix,
-        row.getBoolean("keeps_rows")
-            ? new RelayStatus.Pending(
-                row.getObject("pending_count", Long.class), row.getObject("table_size", Long.class))
-            : null,
+        new RelayStatus.Pending(
+            row.getObject("pending_rows", Long.class), row.getObject("table_bytes", Long.class)),
         row.getBoolean("published"));
   }
 

@@ -389,14 +389,7 @@ public final class Migrations implements InitializingBean {
       }
       return result.from() != result.to();
     } catch (SQLException e) {
-      if (MigrationRefusal.of(e).isPresent()) {
-        // The refusal's message has the remedy, which only an administrator can apply.
-        LOG.warn(
-            "A migration of the %s has refused to run, and has changed nothing. The service starts and writes its events on the previous schema. %s"
-                .formatted(name, e.getMessage()));
-        return false;
-      } else if ("42501".equals(e.getSQLState())
-          && worksWithoutUpgrade(database, scripts, schema)) {
+      if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
         LOG.warn(
             "The role may not upgrade the %s, which works without that. [Hint: run outboxctl install%s]"
                 .formatted(name, scripts == SchemaScripts.INBOX ? " --inbox-only" : ""));
@@ -410,8 +403,8 @@ public final class Migrations implements InitializingBean {
             "Cannot migrate the %s. %s [Hint: with an administrator's URL of this database, run `%s`; or, for a new installation, create that schema and grant the role CREATE and USAGE on it; or set outbox.migrations.%s=false]"
                 .formatted(name, e.getMessage(), installCommand(database, scripts, schema), name),
             e);
-      } else if ("55P03".equals(e.getSQLState())) {
-        // SQLSTATE 55P03 is a lock timeout. Add no hint, because its message already has one.
+      } else if ("55P03".equals(e.getSQLState()) || MigrationRefusal.of(e).isPresent()) {
+        // Add no hint, because a lock timeout (55P03) and a refusal already have one.
         throw new IllegalStateException(
             "Cannot migrate the %s. %s".formatted(name, e.getMessage()), e);
       }

@@ -119,12 +119,12 @@ class OperationsIT {
   @LatestBootOnly
   void should_start_when_an_upgrade_that_it_does_not_need_is_refused(CapturedOutput log)
       throws Exception {
-    SchemaScripts.OUTBOX.scripts().subList(0, 32).forEach(script -> jdbc.execute(script.text()));
-    jdbc.execute("CREATE FUNCTION outbox_check_one_table(outbox_adoptions) RETURNS int RETURN 1");
+    SchemaScripts.OUTBOX.scripts().subList(0, 38).forEach(script -> jdbc.execute(script.text()));
+    jdbc.execute("CREATE VIEW dashboard AS SELECT relay FROM outbox_status");
 
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       assertThat(health(app)).startsWith("UP");
-      assertThat(log).contains("Cannot upgrade the outbox", "outbox_check_one_table");
+      assertThat(log).contains("Cannot upgrade the outbox", "view public.dashboard");
     }
   }
 
