@@ -335,12 +335,12 @@ BEGIN
     SELECT oid::regprocedure, is_of_table
     FROM pg_proc, LATERAL (
       SELECT pronamespace = outbox_schema AND starts_with(prosrc, '-- Made by outbox_create')
-             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit|names)(?:_bytes|_tombstone)?(?:_to)?$'), false)
+             AND coalesce(outbox_name::text = substring(proname FROM '^(.*)_(?:write|append|emit|names|order)(?:_bytes|_tombstone)?(?:_to)?$'), false)
     ) AS kind (is_of_table)
     WHERE proowner IN (former_owner, owner) AND (is_of_table OR oid = ANY (our_routines))
   LOOP
     EXECUTE format('ALTER ROUTINE %s OWNER TO %s', name, owner);
-    IF is_write_function AND name !~ '_names"?\(\)$' THEN
+    IF is_write_function AND name !~ '_(names|order)"?\(\)$' THEN
       EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO outbox_writer%2$s', name, suffix);
     END IF;
   END LOOP;
@@ -399,7 +399,7 @@ BEGIN
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
         outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_cdc_precedes_drop, outbox_cdc_discards_of, outbox_cdc_retried,
         outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_writers, outbox_note_spill_check,
-        outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault,
+        outbox_cdc_waiting, outbox_cdc_states, outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault,
         outbox_shard_name, outbox_shard_filter, outbox_is_outbox}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),

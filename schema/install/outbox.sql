@@ -35,6 +35,7 @@ CREATE TABLE outbox (
   published_at   timestamptz,
   position       bigint      GENERATED ALWAYS AS IDENTITY,
   transient      boolean,
+  first_position bigint,
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
@@ -66,7 +67,7 @@ CREATE TABLE outbox (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- This index finds the pending rows in insertion order.
+-- This index finds the pending rows in their order.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -99,9 +100,11 @@ COMMENT ON COLUMN outbox.headers IS
 COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
 COMMENT ON COLUMN outbox.published_at IS
   'NULL until the event is known to be published.';
-COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
+COMMENT ON COLUMN outbox.position IS
+  'The order of the pending events, with gaps. A row moves to a new position at its commit if another transaction has overtaken it.';
 COMMENT ON COLUMN outbox.transient IS
   'True if the CDC relay deletes the row after its delivery. With NULL, the relay marks the row as published.';
+COMMENT ON COLUMN outbox.first_position IS 'The position with which a moved row was inserted. NULL if the row has not moved.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -208,7 +211,8 @@ CREATE TABLE outbox_adoption_queue (
   CONSTRAINT outbox_adoption_queue_pkey PRIMARY KEY (adoption_id, queue_order),
   CONSTRAINT outbox_adoption_queue_event UNIQUE (adoption_id, id)
 );
-ALTER TABLE outbox_adoption_queue DROP COLUMN position, DROP COLUMN transient, DROP COLUMN created_at, DROP COLUMN published_at;
+ALTER TABLE outbox_adoption_queue
+  DROP COLUMN position, DROP COLUMN first_position, DROP COLUMN transient, DROP COLUMN created_at, DROP COLUMN published_at;
 ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
 
 COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';
@@ -303,6 +307,7 @@ EXECUTE pg_catalog.replace($source$
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
 -- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
+-- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -312,6 +317,7 @@ CREATE TABLE outbox_slots (
   dropped_lsn       pg_lsn,
   dropped_at        timestamptz,
   spill_checked_at  timestamptz,
+  knows_moves       boolean,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 
@@ -361,8 +367,8 @@ EXECUTE pg_catalog.replace($source$
 --   if the relay has read the event from the outbox table.
 -- - stored_lsn is set only for an event from the table. It is the end of the WAL at the time when the relay stored the
 --   event here. The slot can deliver the same event too, at an LSN before stored_lsn.
--- - row_position is the position of the event's row in the outbox, which stays pending while the event is held. It is NULL
---   if the event has no row, as a transient event of 0.8.0 has not.
+-- - row_position is the first position of the event's row in the outbox, which stays pending while the event is held. It is
+--   NULL if the event has no row, as a transient event of 0.8.0 has not.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
@@ -482,6 +488,21 @@ COMMENT ON TABLE outbox_held_discards IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the transactions whose rows the trigger outbox_order could not check or move. outbox_status reports the latest one.
+-- Writers only insert here, so they never wait for each other, and the relays delete all but the latest entry of an outbox.
+-- position is that of the transaction's first row. The error's message is not stored, because it could quote a payload.
+CREATE TABLE outbox_unmoved (
+  outbox_table regclass    NOT NULL,
+  failed_at    timestamptz NOT NULL,
+  position     bigint      NOT NULL,
+  error_code   text        NOT NULL,
+  PRIMARY KEY (outbox_table, failed_at, position)
+);
+
+COMMENT ON TABLE outbox_unmoved IS 'Private: the transactions that have committed although the trigger outbox_order failed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Holds the baseline of each slot and outbox. The CDC relay reads the pending rows up to the baseline from the outbox table,
 -- and gets the later rows from the slot. A row is pending while its published_at is NULL.
 --
@@ -489,6 +510,8 @@ EXECUTE pg_catalog.replace($source$
 --   come from the table.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
+-- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
+--   transactions, whatever their positions.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -498,6 +521,8 @@ CREATE TABLE outbox_baselines (
   system_identifier bigint   NOT NULL,
   publication_entry text,
   confirmed_lsn     pg_lsn,
+  taken_at          timestamptz NOT NULL DEFAULT clock_timestamp(),
+  taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
@@ -1076,10 +1101,10 @@ EXECUTE pg_catalog.replace($source$
 -- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
 -- function. The steps are:
 --
--- 1. Relax the table's constraints, so that they allow binary payloads, and add the column "transient" if it is missing.
+-- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
+-- 3. Create the trigger that publishes a row again when its published_at is set to NULL, and the one that keeps the order.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -1103,6 +1128,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_writers(entry);
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
+  PERFORM outbox_home.outbox_generate_order(entry);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
@@ -1157,7 +1183,7 @@ COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part
 -- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
 -- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
 -- VALID, which avoids a needless scan of the table. The exception is an empty table that is not partitioned, which gets
--- valid constraints. A table from an older installation, such as a restored one, also gets the column "transient".
+-- valid constraints. A table from an older installation, such as a restored one, also gets the columns that it lacks.
 --
 -- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
 -- function takes two locks, one after the other:
@@ -1173,8 +1199,9 @@ SET lock_timeout = '3s'
 AS $function$
 DECLARE
   no_scan CONSTANT text := (SELECT ' NOT VALID' FROM pg_class WHERE oid = outbox AND (relkind = 'p' OR pg_relation_size(oid) > 0));
-  new_column CONSTANT text := CASE WHEN NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'transient')
-    THEN 'ADD COLUMN transient boolean' END;
+  new_columns CONSTANT text := (
+    SELECT string_agg(format('ADD COLUMN %s %s', name, type), ', ') FROM (VALUES ('transient', 'boolean'), ('first_position', 'bigint')) AS later (name, type)
+    WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = name));
   changes CONSTANT text := (
     SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (%2$s)%3$s', conname, relaxed, no_scan), ', ' ORDER BY conname)
     FROM pg_constraint, pg_get_expr(conbin, conrelid) AS condition,
@@ -1186,11 +1213,11 @@ DECLARE
     END) AS new (relaxed)
     WHERE conrelid = outbox AND contype = 'c' AND relaxed <> condition);
 BEGIN
-  IF num_nonnulls(new_column, changes) > 0 THEN
+  IF num_nonnulls(new_columns, changes) > 0 THEN
     -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
     EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
     SET LOCAL lock_timeout = '200ms';
-    EXECUTE format('ALTER TABLE %s %s', outbox, concat_ws(', ', new_column, changes));
+    EXECUTE format('ALTER TABLE %s %s', outbox, concat_ws(', ', new_columns, changes));
   END IF;
 END
 $function$;
@@ -1485,7 +1512,7 @@ EXECUTE pg_catalog.replace($source$
 -- privileges the caller lacks.
 --
 -- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
--- outbox_unsettled. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
+-- outbox_unsettled and outbox_unmoved. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1505,7 +1532,8 @@ BEGIN
   WITH dropped AS (
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
-  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped))
+  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
+  unmoved AS (DELETE FROM outbox_home.outbox_unmoved WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN
     SELECT * FROM outbox_home.outbox_registry
@@ -5776,7 +5804,8 @@ EXECUTE pg_catalog.replace($source$
 --    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
 --    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots.
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
+--    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
 -- 4. It moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
@@ -5785,6 +5814,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   cluster CONSTANT text := outbox_home.outbox_cluster();
+  declares_moves CONSTANT boolean := (current_setting('outbox.knows_moves', true) = 'on') IS TRUE;
   outbox regclass;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
@@ -5806,6 +5836,7 @@ BEGIN
   SELECT slot, publication, cluster
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
+  UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -5818,6 +5849,7 @@ BEGIN
         CASE WHEN (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text, outbox);
     END IF;
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
+    PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
@@ -6562,9 +6594,11 @@ EXECUTE pg_catalog.replace($source$
 --
 -- Suppose that event A is in flight when the later event B of the same aggregate is held, and that the task then crashes.
 -- The slot normally repeats both, which moves B behind A. If the slot is lost, A comes from the table and is stored behind
--- B, but nothing repeats B. This function therefore orders the events up to the baseline by their positions, ahead of the
--- later events of their aggregate. It moves all events of such an aggregate to the end. An event without a position stays
--- behind the events that precede it.
+-- B, but nothing repeats B. This function therefore orders the events that the table supplies by the current positions of
+-- their rows, ahead of the later events of their aggregate. It moves all events of such an aggregate to the end.
+--
+-- An event without a row keeps its place between its neighbors. The trigger outbox_order cannot see it, so a transaction
+-- that it has overtaken has not moved. Nothing is sorted while the sequence is at fault, because the slot's order is better.
 CREATE FUNCTION outbox_cdc_sort_held(slot text, session uuid, outbox regclass, baseline bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6574,16 +6608,28 @@ DECLARE
   place_before CONSTANT bigint := outbox_home.outbox_cdc_hold(slot, session, '[]'::jsonb);
   moved bigint;
 BEGIN
-  WITH own AS (
-    SELECT place, aggregate_hash, CASE WHEN row_position > baseline THEN baseline + 1::numeric ELSE row_position END AS rank
-    FROM outbox_home.outbox_held WHERE slot_name = slot AND outbox_table = outbox),
-  ranked AS MATERIALIZED (
-    SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
-    FROM own WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
-  sorted AS (
-    SELECT place, place_before + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
-    FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
-  UPDATE outbox_home.outbox_held AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = (slot, sorted.place);
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  IF outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
+    RETURN;
+  END IF;
+  EXECUTE format(
+    $query$WITH own AS (
+       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER (PARTITION BY aggregate_hash) AS events
+       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2),
+     located AS MATERIALIZED (
+       SELECT place, aggregate_hash, CASE WHEN row_position > $3 THEN $3 + 1::numeric ELSE (
+         SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
+         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) END AS rank
+       FROM own WHERE events > 1),
+     ranked AS MATERIALIZED (
+       SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
+       FROM located WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
+     sorted AS (
+       SELECT place, $4 + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
+       FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
+     UPDATE %1$s AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = ($1, sorted.place)$query$,
+    $name$outbox_home.outbox_held$name$, outbox, outbox_home.outbox_table_condition(slot, outbox))
+  USING slot, outbox, baseline, place_before;
   GET DIAGNOSTICS moved = ROW_COUNT;
   UPDATE outbox_home.outbox_held_slots SET last_place = last_place + moved WHERE slot_name = slot;
 END
@@ -7246,7 +7292,7 @@ AS $function$
   FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
   WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
     AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
-      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit|names)(?:_bytes|_tombstone)?(?:_to)?$')
+      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit|names|order)(?:_bytes|_tombstone)?(?:_to)?$')
       ELSE routine.oid IN (SELECT shared.routine FROM shared) END
     AND routine.proname <> 'outbox_check_event' -- whoever changes a row calls it
     -- The owner of a partitioned adopted table needs its trigger function to create partitions.
@@ -7322,7 +7368,7 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
@@ -7349,8 +7395,10 @@ AS $function$
     ('function', 'outbox_cdc_slot_fault', 'text, text'),
     ('function', 'outbox_cdc_sort_held', 'text, uuid, regclass, bigint'),
     ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_states', 'text, regclass, bigint[], uuid[]'),
     ('function', 'outbox_cdc_tidy', 'text, integer'),
     ('function', 'outbox_cdc_undecodable', 'text'),
+    ('function', 'outbox_cdc_waiting', 'text, regclass, bigint, bigint, bigint[], integer'),
     ('function', 'outbox_cdc_writers', 'text, regclass'),
     ('function', 'outbox_check_adoptions', ''),
     ('function', 'outbox_check_arguments', 'text, integer, regclass'),
@@ -7401,6 +7449,7 @@ AS $function$
     ('function', 'outbox_function_name', 'regclass, text'),
     ('function', 'outbox_generate_functions', 'outbox_registry'),
     ('function', 'outbox_generate_names', 'outbox_registry'),
+    ('function', 'outbox_generate_order', 'outbox_registry'),
     ('function', 'outbox_generate_writers', 'outbox_registry'),
     ('function', 'outbox_give_up_slots', 'regclass'),
     ('function', 'outbox_grants', 'regclass'),
@@ -7441,6 +7490,7 @@ AS $function$
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
     ('function', 'outbox_open_writers', 'regclass'),
+    ('function', 'outbox_order_problem', 'regclass'),
     ('function', 'outbox_parked_table', 'regclass'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass'),
     ('function', 'outbox_partition_open_because', 'regclass, timestamp with time zone'),
@@ -7452,6 +7502,7 @@ AS $function$
     ('function', 'outbox_polled_until', 'regclass'),
     ('function', 'outbox_polling_register', 'regclass, boolean'),
     ('function', 'outbox_properties', 'text'),
+    ('function', 'outbox_prune_unmoved', 'regclass'),
     ('function', 'outbox_publication_entry', 'regclass, text'),
     ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
     ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
@@ -7492,6 +7543,7 @@ AS $function$
     ('function', 'outbox_role', 'text'),
     ('function', 'outbox_rules', 'regclass'),
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
+    ('function', 'outbox_sequence_fault', 'regclass'),
     ('function', 'outbox_served_by', 'text'),
     ('function', 'outbox_served_filter', 'text, regclass'),
     ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
@@ -7503,11 +7555,12 @@ AS $function$
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
     ('function', 'outbox_table_bytes', 'regclass'),
+    ('function', 'outbox_table_condition', 'text, regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
@@ -7518,6 +7571,7 @@ AS $function$
     ('function', 'outbox_template_mapping', 'outbox_adoptions, text'),
     ('function', 'outbox_template_marker', 'outbox_adoptions'),
     ('function', 'outbox_template_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_order_trigger', 'outbox_registry'),
     ('function', 'outbox_template_parts', 'regclass, boolean'),
     ('function', 'outbox_template_retained', 'jsonb'),
     ('function', 'outbox_template_row_form', 'outbox_registry, jsonb, text'),
@@ -7529,6 +7583,7 @@ AS $function$
     ('function', 'outbox_try_settling', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
+    ('table', 'outbox_unmoved', 'outbox_table, failed_at, position, error_code'),
     ('table', 'outbox_unsettled', 'outbox_table, position, id, transaction_id, reason, acknowledged_at, retries'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_waiting_basis', 'regclass'),
@@ -7565,7 +7620,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 39 -- of Outbox Connect
+  SELECT 40 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7731,6 +7786,271 @@ $function$;
 
 COMMENT ON FUNCTION outbox_role(text) IS
   'The name of this installation''s owner, writer, inserter, relay, poller, monitor or housekeeper role.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Generates the function <table>_order, and creates the deferred trigger outbox_order that calls it, unless that exists.
+-- outbox_generate_functions calls this function. It creates nothing if a user's function has that name, which
+-- outbox_status then reports. It locks the table as outbox_create_replay_trigger does.
+--
+-- The settings keep a plan that was cached for an empty table cheap when the table has a backlog.
+CREATE FUNCTION outbox_generate_order(entry outbox_registry) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = entry.outbox_table);
+  signature CONSTANT text := format('%s.%I()', class.relnamespace::regnamespace, class.relname || '_order');
+  existing CONSTANT pg_proc := (SELECT pg_proc FROM pg_proc WHERE oid = to_regprocedure(signature));
+  body CONSTANT text := made_here || outbox_home.outbox_template_order_trigger(entry);
+  caller oid;
+BEGIN
+  IF NOT starts_with(existing.prosrc, made_here) OR existing.proowner <> class.relowner THEN
+    RETURN;
+  ELSIF existing.prosrc IS DISTINCT FROM body THEN
+    EXECUTE format(
+      'CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+       SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS %L', signature, body);
+  END IF;
+  IF existing.oid IS NULL THEN
+    EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, 'Private: moves the rows of an overtaken transaction to the end of the order.');
+    EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, class.relowner::regrole);
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', signature);
+  END IF;
+
+  caller := (SELECT tgfoid FROM pg_trigger WHERE tgrelid = class.oid AND tgname = 'outbox_order');
+  -- After a renaming, the trigger still calls the function with the table's former name.
+  IF caller IS NULL OR caller <> signature::regprocedure AND (SELECT starts_with(prosrc, made_here) FROM pg_proc WHERE oid = caller) THEN
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', entry.outbox_table);
+    SET LOCAL lock_timeout = '200ms';
+    IF caller IS NOT NULL THEN
+      EXECUTE format('DROP TRIGGER outbox_order ON %s', entry.outbox_table);
+    END IF;
+    EXECUTE format(
+      'CREATE CONSTRAINT TRIGGER outbox_order AFTER INSERT ON %s DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION %s',
+      entry.outbox_table, signature);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_generate_order(outbox_registry) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the code and the message of the first reason why an outbox's positions may not have the order of commits, or
+-- NULLs if there is none. A failure of the trigger is reported for ten minutes.
+CREATE FUNCTION outbox_order_problem(outbox regclass, OUT code text, OUT message text)
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  effect CONSTANT text := format('Events of %s can arrive out of order when a relay reads them from the table', outbox);
+  sequence CONSTANT text := pg_get_serial_sequence(outbox::text, 'position');
+  unmoved outbox_home.outbox_unmoved;
+BEGIN
+  code := outbox_home.outbox_sequence_fault(outbox);
+  SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
+  IF code = 'sequence_cached' THEN
+    message := format(
+      '%s, because sequence %2$s does not hand out its values in order. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+  ELSIF code = 'sequence_restarted' THEN
+    message := format(
+      '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',
+      effect, sequence, outbox_home.outbox_highest_position(outbox));
+  ELSIF EXISTS (
+    SELECT FROM (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox)) AS parts (part)
+    WHERE NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = part AND tgname = 'outbox_order' AND tgenabled IN ('O', 'A')))
+  THEN
+    code := 'order_trigger_off';
+    message := format(
+      '%s, because its trigger outbox_order is disabled or missing. As the table''s owner, run SELECT %s(%3$L); ALTER TABLE %3$s ENABLE TRIGGER outbox_order. If a function of yours is named %4$I, rename it first.',
+      effect, $name$outbox_home.outbox_regenerate$name$, outbox, (SELECT relname || '_order' FROM pg_class WHERE oid = outbox));
+  ELSIF unmoved.failed_at > now() - interval '10 minutes' THEN
+    code := 'order_move_failed';
+    message := format(
+      '%s, because the trigger outbox_order has failed with SQLSTATE %s. Check that the table''s triggers, rules and publications allow an UPDATE of the columns position and first_position. Triggers run as the outbox''s owner, without a search path. This report ends ten minutes after the last failure.',
+      effect, unmoved.error_code);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_order_problem(regclass) IS 'Private: part of outbox_status.';
+
+-- Returns why the sequence of an outbox does not give later rows later positions, or NULL if it does.
+--
+-- After the sequence was set back, the older pending rows lie beyond its last value. Once it has passed them, they share
+-- their positions with newer rows. The search for such rows is limited, so that it costs the same with any backlog.
+CREATE FUNCTION outbox_sequence_fault(outbox regclass) RETURNS text
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  was_set_back boolean;
+BEGIN
+  IF EXISTS (
+    SELECT FROM pg_sequence WHERE seqrelid = pg_get_serial_sequence(outbox::text, 'position')::regclass AND (seqcache > 1 OR seqincrement < 0))
+  THEN
+    RETURN 'sequence_cached';
+  END IF;
+  -- The statement reads the sequence after it has taken its snapshot, so no visible row can have drawn a later value.
+  EXECUTE format(
+    'SELECT (SELECT position FROM %1$s WHERE published_at IS NULL AND position > (SELECT %2$s($1)) ORDER BY position LIMIT 1) IS NOT NULL
+       OR (SELECT count(*) > count(DISTINCT position)
+           FROM (SELECT position FROM %1$s WHERE published_at IS NULL AND position >= $2 ORDER BY position LIMIT 1000) AS oldest)',
+    outbox, $name$outbox_home.outbox_last_position$name$)
+  INTO was_set_back USING outbox, outbox_home.outbox_first_waiting(outbox);
+  RETURN CASE WHEN was_set_back THEN 'sequence_restarted' END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_sequence_fault(regclass) IS 'Private: why the positions of an outbox are out of order, or NULL.';
+
+-- Deletes an outbox's entries in outbox_unmoved, except the latest. Each relay calls it when it registers.
+CREATE FUNCTION outbox_prune_unmoved(outbox regclass) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  DELETE FROM outbox_home.outbox_unmoved WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM outbox_home.outbox_unmoved
+    WHERE outbox_table = outbox AND failed_at < (SELECT max(failed_at) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox)
+    FOR UPDATE SKIP LOCKED))
+$function$;
+
+COMMENT ON FUNCTION outbox_prune_unmoved(regclass) IS 'Private: forgets the earlier failures of the trigger outbox_order.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the source of the trigger function <table>_order, which gives an outbox's positions the order of commits.
+--
+-- A row gets its position when it is inserted. If its transaction then waits for the aggregate's row, another transaction
+-- can overtake it: that one commits first, although its event has the later position. The trigger is deferred, so it runs
+-- when the transaction has all its row locks, and sees the events of every transaction that had one of them before. If one
+-- of those is pending, belongs to one of our aggregates and has a later position, all our rows move to new positions.
+--
+-- The trigger fires for each row, in the order of the inserts. The first call decides for all rows, and notes the last
+-- decided position in a setting, which ends with the transaction or savepoint. These cases move without a check:
+--
+-- - Above READ COMMITTED, the snapshot hides the other transaction. The rows move whenever somebody else has drawn a position.
+-- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row.
+-- - A transaction that has stayed open for long would have to read too many rows.
+--
+-- A visible row belongs to us if its transaction is in progress. Comparing xmin alone would miss the rows of a savepoint.
+CREATE FUNCTION outbox_template_order_trigger(entry outbox_registry) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_fill($template$
+#variable_conflict use_variable
+DECLARE
+  last_drawn bigint;
+  own_last bigint;
+  isolation text;
+  is_only_row boolean;
+  must_move boolean;
+  own_rows refcursor;
+  own record;
+BEGIN
+  last_drawn := pg_sequence_last_value({{sequence}});
+  IF (NEW.position < last_drawn) IS NOT TRUE OR NEW.published_at IS NOT NULL
+     OR NEW.position <= nullif(current_setting({{decided}}, true), '')::bigint THEN
+    RETURN NULL;
+  END IF;
+
+  BEGIN
+    own_last := currval({{sequence}});
+  EXCEPTION WHEN object_not_in_prerequisite_state THEN
+    NULL; -- This session has supplied its positions.
+  END;
+  IF (own_last >= NEW.position) IS NOT TRUE THEN
+    own_last := last_drawn;
+  END IF;
+  isolation := current_setting('transaction_isolation');
+  is_only_row := own_last = NEW.position;
+
+  IF isolation = 'serializable' OR last_drawn - own_last > 10000 THEN
+    must_move := true;
+  ELSIF isolation = 'repeatable read' THEN
+    must_move := own_last < last_drawn OR own_last - NEW.position >= (
+      SELECT count(*) FROM {{table}} WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}});
+  ELSIF is_only_row THEN
+    PERFORM FROM {{table}}
+    WHERE published_at IS NULL AND position > NEW.position AND position <= last_drawn
+      AND (aggregate_id = NEW.aggregate_id AND aggregate_type = NEW.aggregate_type) IS TRUE LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN NULL;
+    END IF;
+    must_move := true;
+  ELSE
+    PERFORM FROM (
+      SELECT aggregate_type, aggregate_id, position, {{is_own}} AS is_own FROM {{table}}
+      WHERE published_at IS NULL AND position BETWEEN NEW.position AND last_drawn OFFSET 0) AS recent
+    GROUP BY aggregate_id, aggregate_type HAVING min(position) FILTER (WHERE is_own) < max(position) FILTER (WHERE NOT is_own) LIMIT 1;
+    must_move := FOUND;
+  END IF;
+
+  -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
+  IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
+    IF is_only_row OR isolation = 'serializable' THEN
+      OPEN own_rows FOR
+        SELECT tableoid, ctid, created_at FROM {{table}}
+        WHERE tableoid = TG_RELID AND ctid = (SELECT currtid2(TG_RELID::regclass::text, NEW.ctid)) {{in_new_partition}};
+    ELSE
+      OPEN own_rows FOR
+        SELECT tableoid, ctid, created_at FROM {{table}}
+        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}} ORDER BY position;
+    END IF;
+    LOOP
+      FETCH own_rows INTO own;
+      EXIT WHEN NOT FOUND;
+      UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
+      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}};
+      IF NOT FOUND THEN
+        RAISE triggered_action_exception; -- A trigger or a rule has skipped the update.
+      END IF;
+    END LOOP;
+    CLOSE own_rows;
+    -- A deferred update trigger has to run now, because its error would later fail the commit.
+    FOR own IN
+      SELECT connamespace::regnamespace AS home, conname FROM pg_trigger JOIN pg_constraint ON pg_constraint.oid = tgconstraint
+      WHERE tgrelid = TG_RELID AND tgdeferrable AND tgtype & 16 <> 0 AND contype = 't'
+    LOOP
+      EXECUTE format('SET CONSTRAINTS %s.%I IMMEDIATE', own.home, own.conname);
+    END LOOP;
+  END IF;
+  IF isolation <> 'serializable' THEN
+    PERFORM set_config({{decided}}, own_last::text, true);
+  END IF;
+  RETURN NULL;
+EXCEPTION WHEN OTHERS OR assert_failure THEN
+  PERFORM set_config({{decided}}, coalesce(last_drawn, 9223372036854775807)::text, true);
+  BEGIN
+    INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
+  EXCEPTION WHEN OTHERS THEN
+    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: query outbox_status]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
+  END;
+  RETURN NULL;
+END
+$template$::text, jsonb_build_object(
+    'table', entry.outbox_table::text,
+    'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
+    'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
+    'known_slots', $name$outbox_home.outbox_slots$name$::text,
+    'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
+    'slots', quote_literal(ARRAY(
+      SELECT outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) FROM generate_series(0, entry.shards - 1) AS shard
+      WHERE entry.relay <> 'polling')),
+    -- A savepoint's ID is later than its transaction's, and the difference of their ages gives it in 64 bits.
+    'is_own', $sql$CASE
+        WHEN age(xmin) >= (SELECT age(pg_current_xact_id()::xid)) THEN xmin = (SELECT pg_current_xact_id()::xid)
+        ELSE pg_xact_status(((SELECT pg_current_xact_id()::text::bigint + age(pg_current_xact_id()::xid)) - age(xmin))::text::xid8) = 'in progress' END$sql$::text,
+    'in_new_partition', CASE relkind WHEN 'p' THEN 'AND created_at = NEW.created_at' ELSE '' END,
+    'in_own_partition', CASE relkind WHEN 'p' THEN 'AND created_at = own.created_at' ELSE '' END))
+  FROM pg_class WHERE oid = entry.outbox_table
+$function$;
+
+COMMENT ON FUNCTION outbox_template_order_trigger(outbox_registry) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8237,69 +8557,6 @@ COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
--- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
--- positions in "skipped", whose events the relay has already read.
---
--- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
--- scanned_until is the position up to which the result is complete. "aggregates" has the first 100 characters of each
--- row's aggregate ID.
-CREATE FUNCTION outbox_cdc_pending(
-  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
-  OUT positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-SET jit = off
-AS $function$
-BEGIN
-  -- Two rows can share a position after the sequence was reset, so a page must not end between them.
-  EXECUTE format(
-    $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(id) FILTER (WHERE is_waiting), '{}'),
-       coalesce(array_agg(aggregate) FILTER (WHERE is_waiting), '{}'), CASE WHEN count(*) >= $4 THEN max(position) ELSE $2 END
-     FROM (
-       SELECT position, id, left(aggregate_id, 100) AS aggregate,
-              position NOT IN (SELECT unnest($3)) AND %2$s AND %3$s AS is_waiting
-       FROM (
-         SELECT position, id, aggregate_id, published_at FROM %1$s WHERE published_at IS NULL AND position > $1 AND position <= $2
-         ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
-       OFFSET 0) AS examined$query$,
-    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
-  INTO positions, ids, aggregates, scanned_until USING after_position, until_position, skipped, max_rows;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_pending(text, regclass, bigint, bigint, bigint[], integer) IS
-  'Private: the next rows of an outbox that wait for the relay of a slot.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the state of each given row, in the order of the two parallel arrays. A row is "waiting" if the relay still has
--- to send it, "done" if it is published, held or acknowledged, and "gone" if the table does not have it.
-CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_served_filter(slot, outbox);
-  RETURN QUERY EXECUTE format(
-    $query$SELECT coalesce((
-       SELECT CASE WHEN %s THEN 'waiting' ELSE 'done' END FROM %s AS event
-       WHERE event.id = given.id AND (event.position = given.position) IS TRUE LIMIT 1), 'gone')
-     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
-    outbox_home.outbox_waiting_condition(outbox), outbox)
-  USING positions, ids;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_row_states(text, regclass, bigint[], uuid[]) IS
-  'Private: whether each of the given rows still waits for the CDC relay.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
 -- are parallel. The function does nothing unless the slot is the registered one.
 --
@@ -8360,6 +8617,45 @@ COMMENT ON FUNCTION outbox_cdc_slot_fault(text, text) IS 'Private: why OutboxCdc
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
+-- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
+-- while its event is held. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does
+-- not have it.
+CREATE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  RETURN QUERY EXECUTE format(
+    $query$SELECT coalesce((
+       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot' ELSE 'done' END
+       FROM %4$s AS event
+       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1), 'gone')
+     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
+    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox)
+  USING positions, ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_states(text, regclass, bigint[], uuid[]) IS
+  'Private: whether each of the given rows still waits for the CDC relay.';
+
+-- Lets a connector of 0.9.0 keep delivering between the migration and the replacement of its plugin.
+CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state = 'gone' THEN state ELSE 'done' END
+  FROM outbox_home.outbox_cdc_states(slot, outbox, positions, ids) AS state
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_row_states(text, regclass, bigint[], uuid[]) IS 'Private: outbox_cdc_states for a connector of 0.9.0.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Tries again to settle up to max_rows rows of each outbox that are listed in outbox_unsettled, and returns whether another
 -- call should follow at once.
 CREATE FUNCTION outbox_cdc_tidy(slot text, max_rows integer) RETURNS boolean
@@ -8406,6 +8702,65 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_retry_unsettled(regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
+-- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
+-- positions in "skipped", whose events the relay has already read. If the range ends at the baseline or before it, the
+-- function also leaves out the rows that the slot supplies.
+--
+-- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
+-- scanned_until is the position up to which the result is complete. first_positions has the position with which the slot
+-- names each row, and "aggregates" has the first 100 characters of each row's aggregate ID.
+CREATE FUNCTION outbox_cdc_waiting(
+  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
+  OUT positions bigint[], OUT first_positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  is_wanted text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
+BEGIN
+  IF until_position <= (SELECT baseline FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox) THEN
+    is_wanted := is_wanted || ' AND ' || outbox_home.outbox_table_condition(slot, outbox);
+  END IF;
+  -- Two rows can share a position after the sequence was reset, so a page must not end between them.
+  EXECUTE format(
+    $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(first) FILTER (WHERE is_waiting), '{}'),
+       coalesce(array_agg(id) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(aggregate) FILTER (WHERE is_waiting), '{}'),
+       CASE WHEN count(*) >= $4 THEN max(position) ELSE $2 END
+     FROM (
+       SELECT position, coalesce(first_position, position) AS first, id, left(aggregate_id, 100) AS aggregate,
+              position NOT IN (SELECT unnest($3)) AND %2$s AS is_waiting
+       FROM (
+         SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %1$s
+         WHERE published_at IS NULL AND position > $1 AND position <= $2
+         ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
+       OFFSET 0) AS examined$query$,
+    outbox, is_wanted)
+  INTO positions, first_positions, ids, aggregates, scanned_until USING after_position, until_position, skipped, max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_waiting(text, regclass, bigint, bigint, bigint[], integer) IS
+  'Private: the next rows of an outbox that wait for the relay of a slot.';
+
+-- Lets a connector of 0.9.0 keep delivering between the migration and the replacement of its plugin.
+CREATE FUNCTION outbox_cdc_pending(
+  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
+  OUT positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT positions, ids, aggregates, scanned_until FROM outbox_home.outbox_cdc_waiting(slot, outbox, after_position, until_position, skipped, max_rows)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_pending(text, regclass, bigint, bigint, bigint[], integer) IS
+  'Private: outbox_cdc_waiting for a connector of 0.9.0.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8519,7 +8874,7 @@ AS $function$
   SELECT format(
     'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id
        AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[])
-            AND held.row_position = event.position) IS TRUE OFFSET 0)',
+            AND held.row_position IN (event.position, event.first_position)) IS TRUE OFFSET 0)',
     $name$outbox_home.outbox_held$name$, outbox::oid, ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox))
 $function$;
 
@@ -8592,7 +8947,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Settles the rows of delivered events: it deletes the transient rows, and marks the others as published. "positions" and
 -- "ids" are parallel arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A
--- row that cannot be settled is recorded in outbox_unsettled.
+-- moved row matches its first position too, because the slot names it by that. A row that cannot be settled is
+-- recorded in outbox_unsettled.
 CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8628,7 +8984,15 @@ DECLARE
   is_given CONSTANT text := 'published_at IS NULL AND position = ANY ($1) AND ' || has_key
     || CASE WHEN pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN ' AND NOT ' || outbox_home.outbox_held_condition(outbox) ELSE '' END;
   find CONSTANT text := format(
-    'SELECT array_agg(position), array_agg(id), bool_or(transient), bool_or(transient IS NOT TRUE) FROM %s AS event WHERE %s', outbox, is_given);
+    'SELECT array_agg(position), array_agg(id), array_agg(coalesce(first_position, position)), bool_or(transient), bool_or(transient IS NOT TRUE)
+     FROM %s AS event WHERE %s', outbox, is_given);
+  -- Only the rows that are not at their given positions are looked up by ID, which searches every partition.
+  follow_moves CONSTANT text := format(
+    'SELECT array_agg(coalesce(
+       (SELECT position FROM %1$s WHERE published_at IS NULL AND position = given.position AND (id = given.id) IS TRUE LIMIT 1),
+       (SELECT position FROM %1$s WHERE id = given.id AND first_position = given.position LIMIT 1), given.position) ORDER BY number)
+     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number)', outbox);
+  first_positions bigint[] := positions;
   is_free CONSTANT text := format(
     'published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %s AS event WHERE %s FOR NO KEY UPDATE SKIP LOCKED)) AND %s',
     outbox, is_given, has_key);
@@ -8649,7 +9013,8 @@ BEGIN
     NULL; -- The following statements skip locked rows, and report any other error.
   END;
   BEGIN
-    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
+    EXECUTE follow_moves INTO positions USING positions, ids;
+    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
     IF positions IS NULL THEN
       RETURN;
     END IF;
@@ -8661,12 +9026,12 @@ BEGIN
       EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
       PERFORM set_config('outbox.marking', '', true);
     END IF;
-    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
+    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
     reason := format('deleting or marking them has failed with SQLSTATE %s', SQLSTATE);
   END;
-  RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
+  RETURN QUERY SELECT kept.*, reason FROM unnest(first_positions, ids) AS kept;
 END
 $function$;
 
@@ -8703,6 +9068,28 @@ COMMENT ON FUNCTION outbox_start_baselines(regclass) IS 'Private: part of admin/
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns an SQL condition that is true if the relay of a slot reads a row from the table, and false if the slot supplies
+-- it. The row must have the alias "event". The current position decides, so a row that has moved beyond the baseline comes
+-- through the slot, behind the event that has overtaken it.
+--
+-- A sequence that caches values, or that was set back, also gives new rows positions up to the baseline. The slot carries
+-- those in the right order, so the condition excludes them. It needs both the time and the transaction ID for that, because
+-- a writer can supply the former, and an update changes the latter.
+CREATE FUNCTION outbox_table_condition(slot text, outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+SET DateStyle = 'ISO'
+AS $function$
+  SELECT coalesce((
+    SELECT format(
+      '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))', baseline, taken_at, taken_by::xid)
+    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline IS NOT NULL), 'true')
+$function$;
+
+COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns an SQL condition that is true if a row waits for the CDC relay. Such a row is pending, its event is not held, and
 -- Kafka is not known to have acknowledged it. The row must have the alias "event".
 CREATE FUNCTION outbox_waiting_condition(outbox regclass) RETURNS text
@@ -8711,7 +9098,8 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT format(
     '(event.published_at IS NULL AND NOT %s AND NOT EXISTS (
-       SELECT FROM %s AS sent WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, event.position, event.id) OFFSET 0))',
+       SELECT FROM %s AS sent
+       WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, coalesce(event.first_position, event.position), event.id) OFFSET 0))',
     outbox_home.outbox_held_condition(outbox), $name$outbox_home.outbox_unsettled$name$, outbox::oid)
 $function$;
 
@@ -9053,6 +9441,7 @@ BEGIN
     PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, outbox);
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
+  PERFORM outbox_home.outbox_prune_unmoved(outbox);
   IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
     PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
   END IF;
@@ -9831,7 +10220,7 @@ DECLARE
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
-    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient');
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient', 'first_position');
   -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
   EXECUTE format(
     $sql$INSERT INTO %1$s (%2$s, transient, id, headers)
@@ -10164,6 +10553,7 @@ EXECUTE pg_catalog.replace($source$
 -- 3. For the CDC relay, it uses the heartbeats to find the time up to which the slowest shard has delivered events.
 -- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, or are waiting behind a parked
 --    event or for their topic.
+-- 5. If it has found no other problem, it checks whether the table has the order of commits.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
 -- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
@@ -10246,6 +10636,10 @@ BEGIN
       IF problem IS NULL THEN
         SELECT * INTO problem_code, problem FROM outbox_home.outbox_held_problem(entry.outbox_table);
       END IF;
+    END IF;
+
+    IF problem IS NULL THEN
+      SELECT * INTO problem_code, problem FROM outbox_home.outbox_order_problem(entry.outbox_table);
     END IF;
 
     outbox_table := entry.outbox_table::text;
@@ -10554,7 +10948,7 @@ COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest p
 COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
-  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, relay_unknown, polled_with_slot, slot_dropped, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_undecodable, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, rows_unsettled, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, relay_unknown, polled_with_slot, slot_dropped, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_undecodable, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, rows_unsettled, held_stranded, topic_held, topic_denied, topic_missing, topic_unavailable, sequence_cached, sequence_restarted, order_trigger_off and order_move_failed.';
 COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
 COMMENT ON COLUMN outbox_status.pending_rows IS 'Rows whose events Kafka is not known to have. A number above 10,000 is an estimate.';
 COMMENT ON COLUMN outbox_status.table_bytes IS 'The size of the outbox on disk, with its indexes and partitions.';
@@ -10687,7 +11081,7 @@ SELECT outbox_merge_constraints();
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
-  'outbox_baselines', 'outbox_unsettled']) AS kept;
+  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved']) AS kept;
 $source$, 'outbox_home', home);
 
 PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);

@@ -101,7 +101,8 @@ CREATE TABLE outbox_adoption_queue (
   CONSTRAINT outbox_adoption_queue_pkey PRIMARY KEY (adoption_id, queue_order),
   CONSTRAINT outbox_adoption_queue_event UNIQUE (adoption_id, id)
 );
-ALTER TABLE outbox_adoption_queue DROP COLUMN position, DROP COLUMN transient, DROP COLUMN created_at, DROP COLUMN published_at;
+ALTER TABLE outbox_adoption_queue
+  DROP COLUMN position, DROP COLUMN first_position, DROP COLUMN transient, DROP COLUMN created_at, DROP COLUMN published_at;
 ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
 
 COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';

@@ -8,7 +8,8 @@
 --    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
 --    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots.
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
+--    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
 -- 4. It moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
@@ -17,6 +18,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   cluster CONSTANT text := outbox_home.outbox_cluster();
+  declares_moves CONSTANT boolean := (current_setting('outbox.knows_moves', true) = 'on') IS TRUE;
   outbox regclass;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
@@ -38,6 +40,7 @@ BEGIN
   SELECT slot, publication, cluster
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
+  UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -50,6 +53,7 @@ BEGIN
         CASE WHEN (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text, outbox);
     END IF;
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
+    PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END

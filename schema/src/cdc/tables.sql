@@ -6,6 +6,7 @@
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
 -- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
+-- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -15,6 +16,7 @@ CREATE TABLE outbox_slots (
   dropped_lsn       pg_lsn,
   dropped_at        timestamptz,
   spill_checked_at  timestamptz,
+  knows_moves       boolean,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 

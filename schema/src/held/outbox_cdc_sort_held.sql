@@ -3,9 +3,11 @@
 --
 -- Suppose that event A is in flight when the later event B of the same aggregate is held, and that the task then crashes.
 -- The slot normally repeats both, which moves B behind A. If the slot is lost, A comes from the table and is stored behind
--- B, but nothing repeats B. This function therefore orders the events up to the baseline by their positions, ahead of the
--- later events of their aggregate. It moves all events of such an aggregate to the end. An event without a position stays
--- behind the events that precede it.
+-- B, but nothing repeats B. This function therefore orders the events that the table supplies by the current positions of
+-- their rows, ahead of the later events of their aggregate. It moves all events of such an aggregate to the end.
+--
+-- An event without a row keeps its place between its neighbors. The trigger outbox_order cannot see it, so a transaction
+-- that it has overtaken has not moved. Nothing is sorted while the sequence is at fault, because the slot's order is better.
 CREATE FUNCTION outbox_cdc_sort_held(slot text, session uuid, outbox regclass, baseline bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -15,16 +17,28 @@ DECLARE
   place_before CONSTANT bigint := outbox_home.outbox_cdc_hold(slot, session, '[]'::jsonb);
   moved bigint;
 BEGIN
-  WITH own AS (
-    SELECT place, aggregate_hash, CASE WHEN row_position > baseline THEN baseline + 1::numeric ELSE row_position END AS rank
-    FROM outbox_home.outbox_held WHERE slot_name = slot AND outbox_table = outbox),
-  ranked AS MATERIALIZED (
-    SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
-    FROM own WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
-  sorted AS (
-    SELECT place, place_before + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
-    FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
-  UPDATE outbox_home.outbox_held AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = (slot, sorted.place);
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  IF outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
+    RETURN;
+  END IF;
+  EXECUTE format(
+    $query$WITH own AS (
+       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER (PARTITION BY aggregate_hash) AS events
+       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2),
+     located AS MATERIALIZED (
+       SELECT place, aggregate_hash, CASE WHEN row_position > $3 THEN $3 + 1::numeric ELSE (
+         SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
+         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) END AS rank
+       FROM own WHERE events > 1),
+     ranked AS MATERIALIZED (
+       SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
+       FROM located WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
+     sorted AS (
+       SELECT place, $4 + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
+       FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
+     UPDATE %1$s AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = ($1, sorted.place)$query$,
+    $name$outbox_home.outbox_held$name$, outbox, outbox_home.outbox_table_condition(slot, outbox))
+  USING slot, outbox, baseline, place_before;
   GET DIAGNOSTICS moved = ROW_COUNT;
   UPDATE outbox_home.outbox_held_slots SET last_place = last_place + moved WHERE slot_name = slot;
 END

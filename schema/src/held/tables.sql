@@ -11,8 +11,8 @@
 --   if the relay has read the event from the outbox table.
 -- - stored_lsn is set only for an event from the table. It is the end of the WAL at the time when the relay stored the
 --   event here. The slot can deliver the same event too, at an LSN before stored_lsn.
--- - row_position is the position of the event's row in the outbox, which stays pending while the event is held. It is NULL
---   if the event has no row, as a transient event of 0.8.0 has not.
+-- - row_position is the first position of the event's row in the outbox, which stays pending while the event is held. It is
+--   NULL if the event has no row, as a transient event of 0.8.0 has not.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a

@@ -31,7 +31,7 @@ AS $function$
   FROM own, home, pg_proc AS routine, aclexplode(coalesce(routine.proacl, acldefault('f', routine.proowner))) AS privilege
   WHERE privilege.grantee <> routine.proowner AND routine.proowner IN (own.owner, home.owner)
     AND CASE WHEN starts_with(routine.prosrc, '-- Made by outbox_create')
-      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit|names)(?:_bytes|_tombstone)?(?:_to)?$')
+      THEN routine.pronamespace = own.schema AND own.name::text = substring(routine.proname FROM '^(.*)_(?:write|append|emit|names|order)(?:_bytes|_tombstone)?(?:_to)?$')
       ELSE routine.oid IN (SELECT shared.routine FROM shared) END
     AND routine.proname <> 'outbox_check_event' -- whoever changes a row calls it
     -- The owner of a partitioned adopted table needs its trigger function to create partitions.

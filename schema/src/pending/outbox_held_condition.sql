@@ -7,7 +7,7 @@ AS $function$
   SELECT format(
     'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id
        AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[])
-            AND held.row_position = event.position) IS TRUE OFFSET 0)',
+            AND held.row_position IN (event.position, event.first_position)) IS TRUE OFFSET 0)',
     $name$outbox_home.outbox_held$name$, outbox::oid, ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox))
 $function$;
 

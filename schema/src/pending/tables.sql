@@ -5,6 +5,8 @@
 --   come from the table.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
+-- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
+--   transactions, whatever their positions.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -14,6 +16,8 @@ CREATE TABLE outbox_baselines (
   system_identifier bigint   NOT NULL,
   publication_entry text,
   confirmed_lsn     pg_lsn,
+  taken_at          timestamptz NOT NULL DEFAULT clock_timestamp(),
+  taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 

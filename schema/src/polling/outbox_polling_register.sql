@@ -23,6 +23,7 @@ BEGIN
     PERFORM outbox_home.outbox_set_relay(CASE registered WHEN 'cdc' THEN 'switching' ELSE 'polling' END::text, outbox);
   END IF;
   PERFORM outbox_home.outbox_note_payloads(outbox, 'polling relay'::text, carries_bytes);
+  PERFORM outbox_home.outbox_prune_unmoved(outbox);
   IF registered = 'polling' AND pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint)) THEN
     PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
   END IF;

@@ -79,7 +79,7 @@ DECLARE
 BEGIN
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
-    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient');
+    AND attname NOT IN ('id', 'headers', 'created_at', 'published_at', 'transient', 'first_position');
   -- Consecutive UUIDv7 values, which are cheaper than random ones to generate and to index.
   EXECUTE format(
     $sql$INSERT INTO %1$s (%2$s, transient, id, headers)

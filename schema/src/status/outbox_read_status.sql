@@ -8,6 +8,7 @@
 -- 3. For the CDC relay, it uses the heartbeats to find the time up to which the slowest shard has delivered events.
 -- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, or are waiting behind a parked
 --    event or for their topic.
+-- 5. If it has found no other problem, it checks whether the table has the order of commits.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
 -- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
@@ -90,6 +91,10 @@ BEGIN
       IF problem IS NULL THEN
         SELECT * INTO problem_code, problem FROM outbox_home.outbox_held_problem(entry.outbox_table);
       END IF;
+    END IF;
+
+    IF problem IS NULL THEN
+      SELECT * INTO problem_code, problem FROM outbox_home.outbox_order_problem(entry.outbox_table);
     END IF;
 
     outbox_table := entry.outbox_table::text;

@@ -1,10 +1,10 @@
 -- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
 -- function. The steps are:
 --
--- 1. Relax the table's constraints, so that they allow binary payloads, and add the column "transient" if it is missing.
+-- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
+-- 3. Create the trigger that publishes a row again when its published_at is set to NULL, and the one that keeps the order.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -28,6 +28,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_writers(entry);
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
+  PERFORM outbox_home.outbox_generate_order(entry);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
@@ -82,7 +83,7 @@ COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part
 -- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
 -- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
 -- VALID, which avoids a needless scan of the table. The exception is an empty table that is not partitioned, which gets
--- valid constraints. A table from an older installation, such as a restored one, also gets the column "transient".
+-- valid constraints. A table from an older installation, such as a restored one, also gets the columns that it lacks.
 --
 -- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
 -- function takes two locks, one after the other:
@@ -98,8 +99,9 @@ SET lock_timeout = '3s'
 AS $function$
 DECLARE
   no_scan CONSTANT text := (SELECT ' NOT VALID' FROM pg_class WHERE oid = outbox AND (relkind = 'p' OR pg_relation_size(oid) > 0));
-  new_column CONSTANT text := CASE WHEN NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'transient')
-    THEN 'ADD COLUMN transient boolean' END;
+  new_columns CONSTANT text := (
+    SELECT string_agg(format('ADD COLUMN %s %s', name, type), ', ') FROM (VALUES ('transient', 'boolean'), ('first_position', 'bigint')) AS later (name, type)
+    WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = name));
   changes CONSTANT text := (
     SELECT string_agg(format('DROP CONSTRAINT %1$I, ADD CONSTRAINT %1$I CHECK (%2$s)%3$s', conname, relaxed, no_scan), ', ' ORDER BY conname)
     FROM pg_constraint, pg_get_expr(conbin, conrelid) AS condition,
@@ -111,11 +113,11 @@ DECLARE
     END) AS new (relaxed)
     WHERE conrelid = outbox AND contype = 'c' AND relaxed <> condition);
 BEGIN
-  IF num_nonnulls(new_column, changes) > 0 THEN
+  IF num_nonnulls(new_columns, changes) > 0 THEN
     -- This lock lets writers pass while it waits for autovacuum to yield. They queue behind the next one.
     EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
     SET LOCAL lock_timeout = '200ms';
-    EXECUTE format('ALTER TABLE %s %s', outbox, concat_ws(', ', new_column, changes));
+    EXECUTE format('ALTER TABLE %s %s', outbox, concat_ws(', ', new_columns, changes));
   END IF;
 END
 $function$;

@@ -18,6 +18,7 @@ CREATE TABLE outbox (
   published_at   timestamptz,
   position       bigint      GENERATED ALWAYS AS IDENTITY,
   transient      boolean,
+  first_position bigint,
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
@@ -49,7 +50,7 @@ CREATE TABLE outbox (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- This index finds the pending rows in insertion order.
+-- This index finds the pending rows in their order.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -82,6 +83,8 @@ COMMENT ON COLUMN outbox.headers IS
 COMMENT ON COLUMN outbox.created_at IS 'When the transaction began, by the database clock.';
 COMMENT ON COLUMN outbox.published_at IS
   'NULL until the event is known to be published.';
-COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ from commit order.';
+COMMENT ON COLUMN outbox.position IS
+  'The order of the pending events, with gaps. A row moves to a new position at its commit if another transaction has overtaken it.';
 COMMENT ON COLUMN outbox.transient IS
   'True if the CDC relay deletes the row after its delivery. With NULL, the relay marks the row as published.';
+COMMENT ON COLUMN outbox.first_position IS 'The position with which a moved row was inserted. NULL if the row has not moved.';

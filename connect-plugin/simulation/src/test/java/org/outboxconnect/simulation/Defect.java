@@ -44,7 +44,12 @@ enum Defect {
   NEVER_LOOKS_UP_A_GAP("has overtaken"),
   NEVER_SWEEPS("does not finish"),
   SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT("before the standby has it"),
-  NEVER_CREATES_THE_SLOT("does not finish");
+  NEVER_CREATES_THE_SLOT("does not finish"),
+  NEVER_MOVES_A_ROW("has overtaken"),
+  DOES_NOT_SETTLE_A_MOVED_ROW("The sweep has found"),
+  TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE("The sweep has found"),
+  COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE,
+  SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS("has overtaken");
 
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
@@ -143,7 +148,7 @@ enum Defect {
       case SETTLES_A_ROW_WHEN_IT_IS_READ -> {
         if (call.is(PendingStore.class, "read")) {
           Object events = call.proceed();
-          RowKey first = ((List<RowKey>) arguments[1]).get(0);
+          RowKey first = ((List<PendingStore.Row>) arguments[1]).get(0).key();
           ((MemoryPendingStore) call.target())
               .server.update(tables -> tables.settle(first.id(), first.position()));
           return events;
@@ -166,13 +171,13 @@ enum Defect {
       case OVERLOOKS_THE_OPEN_WRITERS -> {
         if (call.is(PendingStore.class, "writers")) {
           return new PendingStore.Writers(
-              ((PendingStore.Writers) call.proceed()).lastPosition(), List.of());
+              ((PendingStore.Writers) call.proceed()).lastPosition(), List.of(), false);
         }
       }
       case REPEATS_THE_ROWS_OF_THE_TABLE_FROM_THE_SLOT -> {
         if (call.is(PendingStore.class, "states")) {
           return ((List<PendingStore.RowState>) call.proceed())
-              .stream().map(state -> PendingStore.RowState.WAITING).toList();
+              .stream().map(state -> PendingStore.RowState.IN_TABLE).toList();
         }
       }
       case NEVER_LOOKS_UP_A_GAP, NEVER_SWEEPS -> {
@@ -188,6 +193,17 @@ enum Defect {
           }
         }
       }
+      case TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE -> {
+        if (call.is(PendingStore.class, "page")) {
+          PendingStore.Page page = (PendingStore.Page) call.proceed();
+          return new PendingStore.Page(
+              page.rows().stream().map(Defect::namedByItsPosition).toList(), page.until());
+        } else if (call.is(PendingStore.class, "states")) {
+          Tables tables = ((MemoryPendingStore) call.target()).server.tables();
+          arguments[1] =
+              ((List<RowKey>) arguments[1]).stream().map(key -> firstKey(key, tables)).toList();
+        }
+      }
       case NEVER_CREATES_THE_SLOT -> {
         if (call.is(PendingStore.class, "repairSlot")) {
           return false;
@@ -196,5 +212,18 @@ enum Defect {
       default -> {} // the others are in the model of the SQL functions
     }
     return call.proceed();
+  }
+
+  private static PendingStore.Row namedByItsPosition(PendingStore.Row row) {
+    RowKey key = new RowKey(row.key().outbox(), row.position(), row.key().id());
+    return new PendingStore.Row(key, row.position(), row.aggregatePrefix());
+  }
+
+  /** The SQL also finds a row by its current position. */
+  private static RowKey firstKey(RowKey key, Tables tables) {
+    Tables.OutboxRow row = tables.outbox.get(key.id());
+    return row != null && row.position() == key.position()
+        ? new RowKey(key.outbox(), row.event().number(), key.id())
+        : key;
   }
 }

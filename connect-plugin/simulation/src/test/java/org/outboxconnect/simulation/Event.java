@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * An event that a simulated service writes. Its number is also the position of its row.
+ * An event that a simulated service writes. Its number is also the first position of its row.
  *
  * @param id identifies the event in the simulation
  * @param rowId the ID that the service gives it, which an earlier event can have had

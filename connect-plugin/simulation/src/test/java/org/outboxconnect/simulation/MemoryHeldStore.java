@@ -103,7 +103,11 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     rows()
         .forEach((place, row) -> {
           long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
-          long rank = row.rowPosition() > baseline.position() ? Long.MAX_VALUE : row.rowPosition();
+          long position =
+              store.server.defect == Defect.SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS
+                  ? row.rowPosition()
+                  : store.server.tables().positionOf(row);
+          long rank = position > baseline.position() ? Long.MAX_VALUE : position;
           rankOfPlace.put(place, rank);
           highestRank.put(row.aggregate(), Math.max(soFar, rank));
           if (rank < soFar) {

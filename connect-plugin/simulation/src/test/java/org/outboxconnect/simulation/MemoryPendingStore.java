@@ -100,7 +100,8 @@ final class MemoryPendingStore implements PendingStore {
     store.using(Table.REGISTRY);
     return new Writers(
         server.lastPosition,
-        server.writers().stream().map(MemoryServer.Transaction::asWriter).toList());
+        server.writers().stream().map(MemoryServer.Transaction::asWriter).toList(),
+        false);
   }
 
   @Override
@@ -110,21 +111,20 @@ final class MemoryPendingStore implements PendingStore {
 
   @Override
   public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
-    List<Event> examined =
+    List<Tables.OutboxRow> examined =
         store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
             .filter(row -> !server.invisible.containsKey(row.commitLsn()))
-            .map(Tables.OutboxRow::event)
-            .filter(event -> event.number() > after && event.number() <= until)
-            .sorted(Comparator.comparingInt(Event::number))
+            .filter(row -> row.position() > after && row.position() <= until)
+            .sorted(Comparator.comparingLong(Tables.OutboxRow::position))
             .limit(store.pageRows)
             .toList();
     return new Page(
         examined.stream()
-            .filter(event -> LongStream.of(skipped).noneMatch(known -> known == event.number()))
-            .filter(this::isWaiting)
-            .map(event -> new Row(keyOf(event), event.aggregateId()))
+            .filter(row -> LongStream.of(skipped).noneMatch(known -> known == row.position()))
+            .filter(row -> isWaiting(row.event()))
+            .map(row -> new Row(keyOf(row.event()), row.position(), row.event().aggregateId()))
             .toList(),
-        examined.size() < store.pageRows ? until : examined.getLast().number());
+        examined.size() < store.pageRows ? until : examined.getLast().position());
   }
 
   private boolean isWaiting(Event event) {
@@ -146,8 +146,26 @@ final class MemoryPendingStore implements PendingStore {
     boolean isMarked = key.position() > 0 && server.tables().marked.get((int) key.position());
     return server
         .visibleRow(key)
-        .map(event -> isWaiting(event) ? RowState.WAITING : RowState.DONE)
+        .map(this::stateOf)
         .orElse(isMarked ? RowState.DONE : RowState.GONE);
+  }
+
+  private RowState stateOf(Event event) {
+    if (isWaiting(event)) {
+      return isSuppliedByTable(event) ? RowState.IN_TABLE : RowState.IN_SLOT;
+    }
+    return server.tables().isHeld(event.id()) && !isSuppliedByTable(event)
+        ? RowState.HELD_FROM_SLOT
+        : RowState.DONE;
+  }
+
+  private boolean isSuppliedByTable(Event event) {
+    Tables.StoredBaseline baseline = server.tables().baseline;
+    long position =
+        server.defect == Defect.COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE
+            ? event.number()
+            : server.tables().outbox.get(event.rowId()).position();
+    return baseline == null || position <= baseline.position();
   }
 
   @Override
@@ -156,12 +174,14 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
-  public Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException {
+  public Events read(OutboxName outbox, List<Row> found, Position offset) throws SQLException {
     store.connected();
     table = table == null ? Wire.outbox(events) : table;
-    int count = store.schedule.between(1, keys.size());
+    int count = store.schedule.between(1, found.size());
     List<Event> rows =
-        keys.subList(0, count).stream().flatMap(key -> server.visibleRow(key).stream()).toList();
+        found.subList(0, count).stream()
+            .flatMap(row -> server.visibleRow(row.key()).stream())
+            .toList();
     server.readFromTable.addAll(rows);
     store.schedule.note("read " + rows.stream().map(Event::number).toList() + " from the table");
     return new Events(

@@ -29,9 +29,10 @@ final class MemoryServer {
    *
    * @param event null for a heartbeat
    * @param message null if the slot leaves the change out
+   * @param isComplete whether the slot carries all columns
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Change(long lsn, Event event, byte[] message) {}
+  record Change(long lsn, Event event, byte[] message, boolean isComplete) {}
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
@@ -63,6 +64,9 @@ final class MemoryServer {
     /** Whether the slot misses its rows, without any sign in the catalog. */
     boolean isMissed;
 
+    /** Whether its rows move without a check, as above {@code READ COMMITTED}. */
+    boolean movesAlways;
+
     long id() {
       return id;
     }
@@ -79,7 +83,8 @@ final class MemoryServer {
           tables().isPublished
               ? Wire.row(event)
               : tables().hasPartialColumns ? Wire.partialRow(event) : null;
-      changes.add(new Change(lsn, event, isMissed ? null : message));
+      changes.add(
+          new Change(lsn, event, isMissed ? null : message, !isMissed && tables().isPublished));
     }
 
     void write(Event event) {
@@ -93,7 +98,7 @@ final class MemoryServer {
     }
 
     void writeHeartbeat() {
-      changes.add(new Change(append(), null, Wire.heartbeat()));
+      changes.add(new Change(append(), null, Wire.heartbeat(), true));
     }
 
     Commit commit() {
@@ -104,15 +109,28 @@ final class MemoryServer {
       open.remove(this);
     }
 
+    /** As the trigger {@code outbox_order}. */
+    private boolean isOvertaken(Event event) {
+      return tables().outbox.values().stream()
+          .anyMatch(row ->
+              row.event().aggregate().equals(event.aggregate()) && row.position() > event.number());
+    }
+
     Commit commit(Consumer<Tables> update) {
       open.remove(this);
       Tables after = tables().copy();
       update.accept(after);
       long start = append();
-      changes.stream()
-          .map(Change::event)
-          .filter(Objects::nonNull)
-          .forEach(event -> after.outbox.put(event.rowId(), new Tables.OutboxRow(event, start)));
+      List<Event> events = changes.stream().map(Change::event).filter(Objects::nonNull).toList();
+      boolean moves =
+          defect != Defect.NEVER_MOVES_A_ROW
+              && (movesAlways || events.stream().anyMatch(this::isOvertaken));
+      for (Event event : events) {
+        long position = moves ? ++lastPosition : event.number();
+        after.outbox.put(event.rowId(), new Tables.OutboxRow(event, position, start));
+      }
+      // A row that the slot lacks can leave the range that the table supplies.
+      hasMissedRows |= moves && changes.stream().anyMatch(change -> !change.isComplete);
       Commit commit = new Commit(id, micros(), start, endOfWal, changes, after);
       commits.add(commit);
       return commit;

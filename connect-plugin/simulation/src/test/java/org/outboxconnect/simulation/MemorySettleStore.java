@@ -45,6 +45,8 @@ record MemorySettleStore(MemoryServer server, int serverStarts, Schedule schedul
     }
     Event event = server.visibleRow(key).orElse(null);
     if (event == null
+        || (server.defect == Defect.DOES_NOT_SETTLE_A_MOVED_ROW
+            && server.tables().outbox.get(key.id()).position() != key.position())
         || (tables.isHeld(event.id()) && server.defect != Defect.SETTLES_A_HELD_ROW)) {
       return true;
     } else if (!server.keepsRows) {

@@ -325,7 +325,14 @@ abstract class StoreContractTest {
     PendingStore rows = store.pendingRows();
     assertThat(rows.baselines(false)).singleElement().matches(Baseline::isInfinite);
     List<RowKey> keys = waiting();
-    assertThat(numbers(rows.read(OUTBOX, keys, Position.NONE).events())).startsWith(1);
+    assertThat(
+            numbers(
+                rows.read(
+                        OUTBOX,
+                        rows.page(OUTBOX, 0, Long.MAX_VALUE, new long[0]).rows(),
+                        Position.NONE)
+                    .events()))
+        .startsWith(1);
 
     store
         .openSettling()
@@ -333,7 +340,7 @@ abstract class StoreContractTest {
 
     assertThat(rows.states(OUTBOX, keys))
         .containsExactly(
-            PendingStore.RowState.GONE, PendingStore.RowState.DONE, PendingStore.RowState.WAITING);
+            PendingStore.RowState.GONE, PendingStore.RowState.DONE, PendingStore.RowState.IN_TABLE);
     assertThat(hasGap()).isFalse();
   }
 

@@ -17,9 +17,10 @@ final class Tables {
   /**
    * An unpublished row of the outbox.
    *
+   * @param position differs from the event's number if the row has moved
    * @param commitLsn where the commit of its insert starts
    */
-  record OutboxRow(Event event, long commitLsn) {}
+  record OutboxRow(Event event, long position, long commitLsn) {}
 
   /** A parked or held row of {@code outbox_held}. */
   record HeldRow(
@@ -145,6 +146,12 @@ final class Tables {
 
   boolean isHeld(String id) {
     return held.values().stream().anyMatch(row -> row.eventId().equals(id));
+  }
+
+  /** The current position of the pending row that a held event has. */
+  long positionOf(HeldRow held) {
+    OutboxRow row = outbox.get(held.id());
+    return row != null && row.event.number() == held.rowPosition ? row.position : held.rowPosition;
   }
 
   boolean isPending(Event event) {

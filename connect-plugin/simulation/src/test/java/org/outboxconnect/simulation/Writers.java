@@ -4,13 +4,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Services whose transactions overlap. Each locks an aggregate before it writes its event. */
+/**
+ * Services whose transactions overlap. Each locks an aggregate either before it writes its event,
+ * or only just before it commits.
+ */
 final class Writers {
 
   static final List<String> AGGREGATE_TYPES = List.of("order", "invoice");
   private static final int MAX_OPEN = 3;
 
-  private record Open(MemoryServer.Transaction transaction, int serverStarts, List<Event> events) {}
+  private record Open(
+      MemoryServer.Transaction transaction,
+      int serverStarts,
+      boolean locksFirst,
+      List<Event> events) {}
 
   private final MemoryServer server;
   private final Schedule schedule;
@@ -20,7 +27,7 @@ final class Writers {
   private final List<Open> open = new ArrayList<>();
   private final List<Open> committing = new ArrayList<>();
   private final List<String> transientIds = new ArrayList<>();
-  private int lastNumber;
+  private final int appendsFirstPercent;
 
   /** How many transactions the slot misses without a sign. */
   int missedPercent;
@@ -33,13 +40,17 @@ final class Writers {
     this.schedule = schedule;
     this.ledger = ledger;
     this.aggregatesPerType = schedule.between(1, 3);
+    this.appendsFirstPercent = schedule.oneOf(List.of(0, 50, 100));
     this.badPercent = writeBadEvents ? schedule.oneOf(List.of(0, 5, 15, 30)) : 0;
   }
 
   void write() {
     open.removeIf(writer -> writer.serverStarts != server.starts());
     if (open.isEmpty() || (open.size() < MAX_OPEN && schedule.chance(30))) {
-      open.add(new Open(server.begin(), server.starts(), new ArrayList<>()));
+      MemoryServer.Transaction transaction = server.begin();
+      transaction.movesAlways = schedule.chance(appendsFirstPercent / 10);
+      boolean locksFirst = !schedule.chance(appendsFirstPercent);
+      open.add(new Open(transaction, server.starts(), locksFirst, new ArrayList<>()));
     }
     Open writer = schedule.oneOf(open);
     Event event =
@@ -47,7 +58,7 @@ final class Writers {
             schedule.oneOf(AGGREGATE_TYPES),
             "a" + schedule.between(1, aggregatesPerType),
             schedule.oneOf(List.of(Event.Mode.values())));
-    if (isLockedByAnother(event, writer)) {
+    if (writer.locksFirst && isLockedByAnother(event, writer)) {
       return;
     } else if (event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
       List<Event> both =
@@ -95,10 +106,9 @@ final class Writers {
 
   /** Adds a row with an old position that never passes the slot, as an attached partition does. */
   void loadOldRow() {
-    lastNumber++;
+    int number = nextNumber();
     Event event =
-        new Event(
-            -lastNumber, "order", "loaded" + lastNumber, Event.Mode.RETAINED, Event.Payload.VALID);
+        new Event(-number, "order", "loaded" + number, Event.Mode.RETAINED, Event.Payload.VALID);
     MemoryServer.Transaction transaction = server.begin();
     transaction.isMissed = true;
     server.hasMissedRows = true;
@@ -123,12 +133,12 @@ final class Writers {
   }
 
   void commitValidEvent(String type) {
-    var _ = commit(type, "new" + (lastNumber + 1), Event.Payload.VALID);
+    var _ = commit(type, "new" + (server.lastPosition + 1), Event.Payload.VALID);
   }
 
   /** Commits one event in a transaction of its own. */
   Event commit(String type, String key, Event.Payload payload) {
-    Event event = new Event(++lastNumber, type, key, Event.Mode.RETAINED, payload);
+    Event event = new Event(nextNumber(), type, key, Event.Mode.RETAINED, payload);
     MemoryServer.Transaction transaction = server.begin();
     transaction.write(event);
     ledger.committed(transaction.commit());
@@ -141,11 +151,15 @@ final class Writers {
         schedule.chance(badPercent)
             ? schedule.oneOf(Event.Payload.BESIDE_LOW_LIMITS)
             : Event.Payload.VALID;
-    return new Event(++lastNumber, aggregateType, aggregateId, mode, payload);
+    return new Event(nextNumber(), aggregateType, aggregateId, mode, payload);
+  }
+
+  private int nextNumber() {
+    return (int) ++server.lastPosition;
   }
 
   private boolean isLockedByAnother(Event event, Open writer) {
-    return Stream.concat(open.stream(), committing.stream())
+    return Stream.concat(open.stream().filter(Open::locksFirst), committing.stream())
         .filter(other -> !other.equals(writer))
         .flatMap(other -> other.events.stream())
         .anyMatch(written -> written.aggregate().equals(event.aggregate()));
@@ -157,6 +171,10 @@ final class Writers {
       return;
     }
     Open writer = schedule.oneOf(open);
+    committing.removeIf(other -> other.serverStarts != server.starts());
+    if (writer.events.stream().anyMatch(event -> isLockedByAnother(event, writer))) {
+      return;
+    }
     open.remove(writer);
     if (schedule.chance(90)) {
       MemoryServer.Commit commit = writer.transaction.commit();
@@ -170,6 +188,10 @@ final class Writers {
       schedule.note(
           "commit "
               + commit.changes().stream().map(change -> change.event().number()).toList()
+              + " with the positions "
+              + writer.events.stream()
+                  .map(event -> commit.tables().outbox.get(event.rowId()).position())
+                  .toList()
               + " at "
               + commit.startLsn());
     } else {

@@ -175,7 +175,7 @@ class SettledRowsIT {
 
     assertThat(
             database.texts(
-                "SELECT positions FROM outbox_cdc_pending('outbox', 'outbox', 0, 9, '{}', 9)"))
+                "SELECT positions FROM outbox_cdc_waiting('outbox', 'outbox', 0, 9, '{}', 9)"))
         .containsExactly("{1}");
     database.run(
         "SELECT outbox_cdc_held_outcomes('second', '{1}', '{delivered}', '{NULL}', '{NULL}')");

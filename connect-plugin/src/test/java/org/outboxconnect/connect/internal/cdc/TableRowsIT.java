@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -178,7 +177,7 @@ class TableRowsIT {
 
     PendingStore.Events page = readFirstPage();
 
-    assertThat(page.keys()).isEqualTo(105);
+    assertThat(page.rows()).isEqualTo(105);
     assertThat(page.events()).hasSize(105);
   }
 
@@ -205,11 +204,8 @@ class TableRowsIT {
       store.register();
       PendingStore rows = store.pendingRows();
       OutboxName outbox = rows.baselines(false).get(0).outbox();
-      List<RowKey> keys =
-          rows.page(outbox, 0, Long.MAX_VALUE, new long[0]).rows().stream()
-              .map(PendingStore.Row::key)
-              .toList();
-      return rows.read(outbox, keys, Position.NONE);
+      return rows.read(
+          outbox, rows.page(outbox, 0, Long.MAX_VALUE, new long[0]).rows(), Position.NONE);
     }
   }
 

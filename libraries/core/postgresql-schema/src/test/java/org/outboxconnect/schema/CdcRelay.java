@@ -54,7 +54,7 @@ final class CdcRelay {
                 """
                 SELECT event.position, event.id, event.payload
                 FROM outbox_cdc_baselines('%1$s', '%1$s', true) AS baseline,
-                     outbox_cdc_pending('%1$s', '%2$s', -1e18::bigint, coalesce(last_from_table, 1e18::bigint), '{}', 100000) AS page,
+                     outbox_cdc_waiting('%1$s', '%2$s', -1e18::bigint, coalesce(last_from_table, 1e18::bigint), '{}', 100000) AS page,
                      %2$s AS event
                 WHERE baseline.table_name = '%2$s' AND event.position = ANY (page.positions)
                 ORDER BY event.position\

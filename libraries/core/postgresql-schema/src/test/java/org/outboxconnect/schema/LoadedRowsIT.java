@@ -50,7 +50,7 @@ class LoadedRowsIT {
     assertThat(DecodedInserts.next(database.admin())).isEmpty();
     assertThat(
             database.texts(
-                "SELECT positions FROM outbox_cdc_pending('outbox', 'daily', 0, 6000, '{}', 10)"))
+                "SELECT positions FROM outbox_cdc_waiting('outbox', 'daily', 0, 6000, '{}', 10)"))
         .containsExactly("{5000,5001,5002,5003,5004}");
   }
 }

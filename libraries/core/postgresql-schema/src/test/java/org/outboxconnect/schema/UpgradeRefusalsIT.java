@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.util.PSQLException;
 
-/** V36 and V37 refuse before their first change, and the remedy in each hint works. */
+/** V36, V37 and V40 refuse before their first change, and the remedy in each hint works. */
 @Tag("extended")
 class UpgradeRefusalsIT {
 
@@ -83,6 +83,29 @@ class UpgradeRefusalsIT {
     assertThat(refusal(36, OBSTACLE)).contains("\"reporting\"");
 
     database.run("SET outbox.subscribers_ready = on", migration(36));
+  }
+
+  @Test
+  void should_not_add_the_first_position_until_each_obstacle_is_gone() throws SQLException {
+    database = TestDatabase.atVersion(19, 39);
+    database.run(
+        "ALTER TABLE outbox ADD first_position text",
+        "CREATE PUBLICATION reporting FOR ALL TABLES",
+        "SELECT pg_create_logical_replication_slot('reporting', 'pgoutput')");
+    assertThat(refusal(40, OBSTACLE)).contains("Rename your column");
+
+    database.run("ALTER TABLE outbox RENAME first_position TO own");
+    assertThat(refusal(40, OBSTACLE)).contains("\"reporting\"");
+
+    database.run(
+        "SET outbox.subscribers_ready = on",
+        "CREATE TABLE archive (LIKE outbox)",
+        "CREATE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.archive SELECT NEW.*; RETURN NULL; END'",
+        "CREATE TRIGGER keep_copy AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION copy_row()");
+    assertThat(refusal(40, OBSTACLE)).contains("trigger");
+
+    database.run("DROP TRIGGER keep_copy ON outbox", migration(40));
+    Event.numbered(database.admin(), "outbox_write", 1);
   }
 
   @ParameterizedTest

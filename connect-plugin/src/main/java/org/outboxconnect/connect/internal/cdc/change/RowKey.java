@@ -5,7 +5,8 @@ package org.outboxconnect.connect.internal.cdc.change;
  * earlier row is gone.
  *
  * @param outbox the table, as {@code schema.table}
- * @param position the row's number from the table's sequence, which is unrelated to a change's
+ * @param position the number from the table's sequence with which the row was inserted. It says
+ *     nothing about the order, because the row can have moved since. It is unrelated to a change's
  *     {@link Position} in the slot
  */
 public record RowKey(String outbox, long position, String id) {}

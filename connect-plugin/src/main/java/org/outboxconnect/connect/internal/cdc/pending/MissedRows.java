@@ -1,9 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.pending;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,12 +111,7 @@ final class MissedRows {
     }
     expect(scan.next(Long.MAX_VALUE, known));
     if (isTableRead && ticker.nanos() - nextFullSweepNanos >= 0) {
-      PendingStore.Page page =
-          store.page(
-              baseline.outbox(),
-              fullSweepAfter,
-              Long.MAX_VALUE,
-              known.positions(fullSweepAfter, Long.MAX_VALUE));
+      PendingStore.Page page = scan.unknownRows(fullSweepAfter, Long.MAX_VALUE, known);
       expect(page.rows());
       fullSweepAfter = page.until();
       if (page.until() == Long.MAX_VALUE) {
@@ -135,17 +127,17 @@ final class MissedRows {
         row -> expected.putIfAbsent(row.key(), new Expected(row.aggregatePrefix(), endOfWal)));
   }
 
-  /** Whether one of these events has a higher position than an expected row of its aggregate. */
-  boolean wouldOvertake(List<CdcEvent> events) {
+  /**
+   * Whether an expected row has the aggregate of one of these events. Their positions cannot tell
+   * which comes first, because the slot does not show whether an event's row has moved.
+   */
+  boolean couldOvertake(List<CdcEvent> events) {
     if (expected.isEmpty()) {
       return false;
     }
-    Map<String, Long> lowest = new HashMap<>();
-    expected.forEach((key, row) -> lowest.merge(row.aggregatePrefix, key.position(), Math::min));
-    return events.stream()
-        .anyMatch(event ->
-            lowest.getOrDefault(prefixOf(event.aggregateId()), Long.MAX_VALUE)
-                < requireNonNull(event.rowKey()).position());
+    Set<String> aggregates =
+        expected.values().stream().map(Expected::aggregatePrefix).collect(Collectors.toSet());
+    return events.stream().anyMatch(event -> aggregates.contains(prefixOf(event.aggregateId())));
   }
 
   private static String prefixOf(String id) {
@@ -170,13 +162,11 @@ final class MissedRows {
     }
     // A row is settled before the task forgets it, so the task's own list has to be read first.
     Set<Long> read =
-        LongStream.of(known.positions(Long.MIN_VALUE, Long.MAX_VALUE))
-            .boxed()
-            .collect(Collectors.toSet());
+        LongStream.of(known.positions(Long.MAX_VALUE)).boxed().collect(Collectors.toSet());
     List<PendingStore.RowState> states = store.states(baseline.outbox(), overdue);
     for (int i = 0; i < overdue.size(); i++) {
       RowKey key = overdue.get(i);
-      if (states.get(i) == PendingStore.RowState.WAITING && !read.contains(key.position())) {
+      if (states.get(i).isWaiting() && !read.contains(key.position())) {
         return Optional.of(key);
       }
       expected.remove(key);

@@ -1,28 +1,31 @@
 package org.outboxconnect.connect.internal.cdc.pending;
 
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 
 /**
  * Finds an outbox's waiting rows in the order of their positions, including rows that commit late.
  *
- * <p>Suppose that event A was committed before event B was inserted. A then has the lower position,
- * and every query that sees B also sees A. A cursor that only moves forward could still miss A,
- * because it may have passed A's position while A was uncommitted. This class therefore remembers
- * the open writers, each with a position that its rows must exceed. When such a writer has ended,
- * the cursor returns to that position. While the writer stays open, no range is read twice.
+ * <p>Suppose that event A was committed before event B of the same aggregate. A then has the lower
+ * position, and every query that sees B also sees A. A cursor that only moves forward could still
+ * miss A, because it may have passed A's position while A was uncommitted. This class therefore
+ * remembers the open writers, each with a position that its rows must exceed. When such a writer
+ * has ended, the cursor returns to that position. While the writer stays open, no range is read
+ * twice.
  */
 final class PendingScan {
 
-  /** Supplies the positions in a range whose rows the relay has already read. */
+  /** Supplies the first positions of the rows that the relay has already read, up to a limit. */
   interface Known {
-    long[] positions(long after, long until);
+    long[] positions(long until);
   }
 
   /** The limit of {@link #beyondGap}. A forgotten position only costs another query. */
@@ -47,6 +50,8 @@ final class PendingScan {
   /** The position up to which the last query has found all visible rows. */
   private long reached;
 
+  private boolean mayHavePassedRows;
+
   PendingScan(PendingStore store, OutboxName outbox, long start) {
     this.store = store;
     this.outbox = outbox;
@@ -63,9 +68,7 @@ final class PendingScan {
     listWriters();
     long after = cursor;
     PendingStore.Page page =
-        after >= until
-            ? new PendingStore.Page(List.of(), until)
-            : store.page(outbox, after, until, known.positions(after, until));
+        after >= until ? new PendingStore.Page(List.of(), until) : unknownRows(after, until, known);
     if (mayHaveCommittedBelow(after)) {
       // The page can have a later event of an aggregate that such a writer has written too.
       reached = cursor;
@@ -75,6 +78,23 @@ final class PendingScan {
     // A row above the last position can belong to a writer that has begun since the listing.
     cursor = Math.max(after, Math.min(page.until(), lastPosition));
     return page.rows();
+  }
+
+  /** Returns a page of the waiting rows that the relay has not read. */
+  PendingStore.Page unknownRows(long after, long until, Known known) throws SQLException {
+    // A row is settled before the task forgets it, so the task's own list has to be read first.
+    long[] read = known.positions(until);
+    long[] skipped = LongStream.of(read).filter(position -> position > after).toArray();
+    PendingStore.Page page = store.page(outbox, after, until, skipped);
+    if (page.rows().stream().noneMatch(PendingStore.Row::hasMoved)) {
+      return page;
+    }
+    Arrays.sort(read);
+    return new PendingStore.Page(
+        page.rows().stream()
+            .filter(row -> Arrays.binarySearch(read, row.key().position()) < 0)
+            .toList(),
+        page.until());
   }
 
   private void listWriters() throws SQLException {
@@ -98,6 +118,7 @@ final class PendingScan {
     cursor = Math.min(cursor, afterOfEnded);
     open = listed;
     lastPosition = now.lastPosition();
+    mayHavePassedRows |= now.isSequenceCached();
   }
 
   /**
@@ -185,7 +206,13 @@ final class PendingScan {
     open.replaceAll((name, each) -> new Open(each.writer, Math.max(each.after, position)));
   }
 
+  /** Whether a row can have appeared behind the cursor, because the sequence caches its values. */
+  boolean mayHavePassedRows() {
+    return mayHavePassedRows;
+  }
+
   void rewind() {
+    mayHavePassedRows = false;
     cursor = start;
     beyondGap.clear();
   }

@@ -16,7 +16,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Polls the outboxes while the slot cannot be streamed. Rows arrive in the order of their
- * positions, as under the polling relay.
+ * positions, which is the order of their commits.
  *
  * <p>A heartbeat record follows the end of a pass, once per interval. It shows that the session has
  * caught up, and its acknowledgment shows that Kafka works. Its time is the server's time at the

@@ -26,7 +26,7 @@ final class TableRows {
   private final UnsettledRows unsettled;
   private final Ticker ticker;
   private final PendingScan scan;
-  private List<RowKey> found = List.of();
+  private List<PendingStore.Row> found = List.of();
 
   /** The LSN that the standbys must reach before the found rows are sent, or 0 if it is unknown. */
   private long durableAtLsn;
@@ -61,8 +61,9 @@ final class TableRows {
   /** Begins a pass, unless no row can be left. */
   void beginPass() {
     isInPass = !isFinished();
-    if (baseline.isInfinite() && ticker.nanos() - nextRescanNanos >= 0) {
-      // This finds rows that did not get their positions from the sequence.
+    if (baseline.isInfinite()
+        && (scan.mayHavePassedRows() || ticker.nanos() - nextRescanNanos >= 0)) {
+      // This finds rows that did not get the next position of the sequence.
       nextRescanNanos = ticker.nanos() + RESCAN_NANOS;
       scan.rewind();
     }
@@ -71,24 +72,21 @@ final class TableRows {
   /** Takes the next step of the pass, and returns the events that can be sent now. */
   List<SourceRecord> next(Position offset) throws SQLException {
     if (found.isEmpty()) {
-      found =
-          scan.next(baseline.position(), this::unsettledPositions).stream()
-              .map(PendingStore.Row::key)
-              .toList();
+      found = scan.next(baseline.position(), this::unsettledPositions);
       durableAtLsn = 0;
     }
     List<SourceRecord> events = List.of();
     if (!found.isEmpty() && areDurable()) {
       PendingStore.Events read = store.read(baseline.outbox(), found, offset);
-      found = found.subList(read.keys(), found.size());
+      found = found.subList(read.rows(), found.size());
       events = read.events();
     }
     isInPass = !found.isEmpty() || !scan.hasReached(baseline.position());
     return events;
   }
 
-  private long[] unsettledPositions(long after, long until) {
-    return unsettled.keys(baseline.outbox().plainName(), after, until).stream()
+  private long[] unsettledPositions(long until) {
+    return unsettled.keys(baseline.outbox().plainName(), until).stream()
         .mapToLong(RowKey::position)
         .toArray();
   }

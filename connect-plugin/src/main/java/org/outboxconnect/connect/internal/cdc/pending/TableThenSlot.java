@@ -36,7 +36,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * <ol>
  *   <li>While a row up to a baseline can still appear, a pass over the tables sends such rows
  *       first. The pass begins when the batch's transactions are visible.
- *   <li>If an event would overtake a row that the slot has not delivered, more changes are read,
+ *   <li>If an event could overtake a row that the slot has not delivered, more changes are read,
  *       until that row has arrived or is known to be missed. A missed row ends the session, and the
  *       next one gets new baselines.
  *   <li>Changes up to a baseline are dropped if the table has supplied their events.
@@ -106,9 +106,7 @@ public final class TableThenSlot implements Records {
       String name = baseline.outbox().plainName();
       baselineOf.put(name, baseline);
       if (!baseline.isInfinite()) {
-        missed.put(
-            name,
-            new MissedRows(baseline, store, (after, until) -> read(name, after, until), ticker));
+        missed.put(name, new MissedRows(baseline, store, until -> read(name, until), ticker));
       }
     }
   }
@@ -167,15 +165,50 @@ public final class TableThenSlot implements Records {
       streamedLsn = Math.max(streamedLsn, Position.of(change).lsn());
     }
     buffer.addAll(changes);
-    // The offset proves nothing about a row up to a baseline. Its event can have been held, and a
-    // restore can have undone that.
-    List<CdcEvent> delivered =
-        batch.delivered().stream().filter(event -> !isUpToBaseline(event)).toList();
+    List<CdcEvent> delivered = provenByOffset(batch.delivered());
     unsettled.addAcknowledged(delivered);
     missed.forEach((name, rows) -> {
       rows.arrived(keysOf(eventsOf(name, delivered)));
       rows.arrived(keysOf(eventsOf(name, changes)));
     });
+  }
+
+  /**
+   * Returns those events before the stored offset that Kafka has. The offset proves nothing about a
+   * row that the table supplies. Its event can have been held, and a restore can have undone that.
+   */
+  private List<CdcEvent> provenByOffset(List<CdcEvent> events) throws SQLException {
+    if (events.isEmpty()) {
+      return events;
+    }
+    Set<RowKey> unproven = new HashSet<>();
+    for (Baseline baseline : baselines) {
+      statesUpTo(baseline, events)
+          .forEach((key, state) -> {
+            if (state != PendingStore.RowState.IN_SLOT) {
+              unproven.add(key);
+            }
+          });
+    }
+    return events.stream().filter(event -> !unproven.contains(event.rowKey())).toList();
+  }
+
+  /** Looks up the rows of those changes whose first positions do not exceed a baseline. */
+  private Map<RowKey, PendingStore.RowState> statesUpTo(
+      Baseline baseline, List<? extends SourceRecord> changes) throws SQLException {
+    List<CdcEvent> events =
+        eventsOf(baseline.outbox().plainName(), changes).stream()
+            .filter(this::isUpToBaseline)
+            .toList();
+    Map<RowKey, PendingStore.RowState> stateOf = new HashMap<>();
+    if (!events.isEmpty()) {
+      List<PendingStore.RowState> states =
+          store.pendingRows().states(baseline.outbox(), keysOf(events));
+      for (int i = 0; i < events.size(); i++) {
+        stateOf.put(requireNonNull(events.get(i).rowKey()), states.get(i));
+      }
+    }
+    return stateOf;
   }
 
   /**
@@ -256,7 +289,7 @@ public final class TableThenSlot implements Records {
 
   private boolean mustReadAhead() {
     return missed.entrySet().stream()
-            .anyMatch(each -> each.getValue().wouldOvertake(eventsOf(each.getKey(), buffer)))
+            .anyMatch(each -> each.getValue().couldOvertake(eventsOf(each.getKey(), buffer)))
         && buffer.size() < MAX_BUFFERED
         && buffer.stream().mapToLong(inspector::size).sum() < MAX_BUFFERED_BYTES;
   }
@@ -286,25 +319,21 @@ public final class TableThenSlot implements Records {
     String name = baseline.outbox().plainName();
     List<CdcEvent> events = eventsOf(name, changes).stream().filter(this::isUpToBaseline).toList();
     if (events.isEmpty()) {
-      return new ArrayList<>();
+      return List.of();
     }
     // A row is settled before the task forgets it, so the task's own list has to be read first.
-    Set<RowKey> sent = Set.copyOf(unsettled.keys(name, Long.MIN_VALUE, baseline.position()));
-    List<RowKey> keys = keysOf(events);
-    List<PendingStore.RowState> states = store.pendingRows().states(baseline.outbox(), keys);
-    List<RowKey> supplied = new ArrayList<>();
-    for (int i = 0; i < keys.size(); i++) {
-      boolean isSupplied =
-          switch (states.get(i)) {
-            case DONE -> true;
-            case GONE -> events.get(i).isTransient();
-            case WAITING -> sent.contains(keys.get(i));
-          };
-      if (isSupplied) {
-        supplied.add(keys.get(i));
-      }
-    }
-    return supplied;
+    Set<RowKey> sent = Set.copyOf(unsettled.keys(name, baseline.position()));
+    Map<RowKey, PendingStore.RowState> states = statesUpTo(baseline, events);
+    return keysOf(
+        events.stream()
+            .filter(event ->
+                switch (requireNonNull(states.get(event.rowKey()))) {
+                  case DONE -> true;
+                  case HELD_FROM_SLOT -> false;
+                  case GONE -> event.isTransient();
+                  case IN_TABLE, IN_SLOT -> sent.contains(event.rowKey());
+                })
+            .toList());
   }
 
   private boolean isUpToBaseline(SourceRecord record) {
@@ -313,13 +342,12 @@ public final class TableThenSlot implements Records {
     return key != null && baseline != null && key.position() <= baseline.position();
   }
 
-  /** The positions in a range whose rows are buffered, in flight or acknowledged. */
-  private long[] read(String outbox, long after, long until) {
+  /** The first positions of the rows that are buffered, in flight or acknowledged. */
+  private long[] read(String outbox, long until) {
     return Stream.concat(
-            keysOf(eventsOf(outbox, buffer)).stream(),
-            unsettled.keys(outbox, after, until).stream())
+            keysOf(eventsOf(outbox, buffer)).stream(), unsettled.keys(outbox, until).stream())
         .mapToLong(RowKey::position)
-        .filter(position -> position > after && position <= until)
+        .filter(position -> position <= until)
         .toArray();
   }
 

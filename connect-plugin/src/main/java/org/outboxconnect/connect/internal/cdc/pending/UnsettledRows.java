@@ -117,8 +117,8 @@ public final class UnsettledRows {
     }
   }
 
-  /** Returns the keys of the outbox's unsettled rows whose positions lie in a range. */
-  synchronized List<RowKey> keys(String outbox, long after, long until) {
+  /** Returns the keys of the outbox's unsettled rows up to a position. */
+  synchronized List<RowKey> keys(String outbox, long until) {
     return Stream.concat(
             inFlight.stream()
                 .flatMap(receipt -> receipt.records().stream())
@@ -126,7 +126,7 @@ public final class UnsettledRows {
             acknowledged.stream()
                 .flatMap(batch -> batch.rows.stream())
                 .map(SettleStore.Acknowledged::key))
-        .filter(key -> key != null && key.position() > after && key.position() <= until)
+        .filter(key -> key != null && key.position() <= until)
         .map(Objects::requireNonNull)
         .filter(key -> key.outbox().equals(outbox))
         .toList();

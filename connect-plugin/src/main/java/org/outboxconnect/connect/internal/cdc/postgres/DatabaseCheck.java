@@ -62,6 +62,9 @@ public final class DatabaseCheck {
         WHERE slot_name = ?::name AND database = current_database() AND two_phase AND wal_status <> 'lost')
       """;
 
+  /** The migration that gives the table the order of commits. */
+  private static final int OLDEST_SCHEMA = 40;
+
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
   /**
@@ -190,16 +193,15 @@ public final class DatabaseCheck {
   }
 
   private void requireCurrent(CdcConnection database, String installation) throws SQLException {
-    if (Installations.isOlderThan(
-        database.jdbc(), installation, "outbox", Installations.OLDEST_OUTBOX)) {
+    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA)) {
       problems.add(
           0,
           new Problem(
               CdcConfig.DATABASE,
               "the outbox in schema %s is older than V%d, so its events wait"
-                  .formatted(installation, Installations.OLDEST_OUTBOX),
+                  .formatted(installation, OLDEST_SCHEMA),
               "run outboxctl install"));
-    } else if (!database.mayCall(installation, "outbox_cdc_settle")) {
+    } else if (!database.mayCall(installation, "outbox_cdc_waiting")) {
       problems.add(
           0,
           new Problem(

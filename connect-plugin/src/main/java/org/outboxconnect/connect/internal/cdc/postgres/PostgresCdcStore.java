@@ -88,7 +88,7 @@ public final class PostgresCdcStore implements CdcStore {
     database.noteActive(checked.activeInstallations());
     for (String installation : checked.activeInstallations()) {
       database.run(
-          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?) FROM %s"
+          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?) FROM %s AS topics, set_config('outbox.knows_moves', 'on', true)"
               .formatted(installation, SessionSettings.DECLARE_TOPICS),
           config.slot(),
           config.publication(),

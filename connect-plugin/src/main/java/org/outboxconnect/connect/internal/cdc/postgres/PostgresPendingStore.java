@@ -16,7 +16,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
@@ -53,6 +52,12 @@ final class PostgresPendingStore implements PendingStore {
       """
       SELECT pg_snapshot_xmax(snapshot)::text::bigint, ARRAY(SELECT pg_snapshot_xip(snapshot)::text::bigint)
       FROM pg_current_snapshot() AS snapshot
+      """;
+
+  private static final String WRITERS =
+      """
+      SELECT writers.*, seqcache > 1 FROM %s.outbox_cdc_writers(?::text, ?::regclass) AS writers
+      JOIN pg_sequence ON seqrelid = pg_get_serial_sequence(?, 'position')::regclass
       """;
 
   private final CdcConnection database;
@@ -113,8 +118,7 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public Writers writers(OutboxName outbox) throws SQLException {
     return database.one(
-        "SELECT * FROM %s.outbox_cdc_writers(?::text, ?::regclass)"
-            .formatted(outbox.installation()),
+        WRITERS.formatted(outbox.installation()),
         row -> {
           String[] names = (String[]) row.getArray(2).getArray();
           Long[] ids = (Long[]) row.getArray(3).getArray();
@@ -123,9 +127,11 @@ final class PostgresPendingStore implements PendingStore {
               row.getLong(1),
               IntStream.range(0, names.length)
                   .mapToObj(i -> new Writer(names[i], ids[i], arePrepared[i]))
-                  .toList());
+                  .toList(),
+              row.getBoolean(5));
         },
         config.slot(),
+        outbox.quotedName(),
         outbox.quotedName());
   }
 
@@ -144,7 +150,7 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
     return database.one(
-        "SELECT positions, ids::text[], aggregates, scanned_until FROM %s.outbox_cdc_pending(?::text, ?::regclass, ?, ?, ?::bigint[], ?)"
+        "SELECT positions, ids::text[], aggregates, scanned_until, first_positions FROM %s.outbox_cdc_waiting(?::text, ?::regclass, ?, ?, ?::bigint[], ?)"
             .formatted(outbox.installation()),
         row -> pageOf(outbox.plainName(), row),
         config.slot(),
@@ -159,10 +165,12 @@ final class PostgresPendingStore implements PendingStore {
     Long[] positions = (Long[]) row.getArray(1).getArray();
     String[] ids = (String[]) row.getArray(2).getArray();
     String[] aggregates = (String[]) row.getArray(3).getArray();
+    Long[] first = (Long[]) row.getArray(5).getArray();
     return new Page(
         IntStream.range(0, positions.length)
-            .mapToObj(i -> new Row(new RowKey(outbox, positions[i], ids[i]), aggregates[i]))
-            .sorted(Comparator.comparingLong(each -> each.key().position()))
+            .mapToObj(
+                i -> new Row(new RowKey(outbox, first[i], ids[i]), positions[i], aggregates[i]))
+            .sorted(Comparator.comparingLong(Row::position))
             .toList(),
         row.getLong(4));
   }
@@ -170,7 +178,7 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException {
     return database.query(
-        "SELECT %s.outbox_cdc_row_states(?::text, ?::regclass, ?::bigint[], ?::uuid[])"
+        "SELECT %s.outbox_cdc_states(?::text, ?::regclass, ?::bigint[], ?::uuid[])"
             .formatted(outbox.installation()),
         row -> RowState.valueOf(row.getString(1).toUpperCase(Locale.ROOT)),
         config.slot(),
@@ -188,19 +196,19 @@ final class PostgresPendingStore implements PendingStore {
   }
 
   @Override
-  public Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException {
-    Map<RowKey, SourceRecord> byKey = new HashMap<>(2 * keys.size());
+  public Events read(OutboxName outbox, List<Row> found, Position offset) throws SQLException {
+    Map<RowKey, SourceRecord> byKey = new HashMap<>(2 * found.size());
     long lastPosition = Long.MIN_VALUE;
-    for (CdcEvent event :
-        rows.read(outbox, keys.stream().mapToLong(RowKey::position).toArray(), offset)) {
-      RowKey key = requireNonNull(event.rowKey());
-      byKey.put(key, event);
-      lastPosition = Math.max(lastPosition, key.position());
+    for (PostgresRows.Stored stored :
+        rows.read(outbox, found.stream().mapToLong(Row::position).toArray(), offset)) {
+      byKey.put(requireNonNull(stored.event().rowKey()), stored.event());
+      lastPosition = Math.max(lastPosition, stored.position());
     }
     List<SourceRecord> events = new ArrayList<>(byKey.size());
     int count = 0;
-    while (count < keys.size() && (byKey.isEmpty() || keys.get(count).position() <= lastPosition)) {
-      SourceRecord event = byKey.get(keys.get(count++));
+    while (count < found.size()
+        && (byKey.isEmpty() || found.get(count).position() <= lastPosition)) {
+      SourceRecord event = byKey.get(found.get(count++).key());
       if (event != null) {
         events.add(event);
       }

@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
@@ -42,6 +44,9 @@ final class PostgresRows {
         WHERE bytes > ? LIMIT 1), 9223372036854775807)
       """;
 
+  /** The event of a row, and the row's current position. */
+  record Stored(CdcEvent event, long position) {}
+
   private record Layout(OutboxName table, List<String> names, List<ColumnType> types) {}
 
   private final CdcConnection database;
@@ -59,7 +64,7 @@ final class PostgresRows {
    * Reads the pending rows with the lowest of these positions, as many as fit into the heap
    * together. The result has no particular order. Each record gets the given offset.
    */
-  List<CdcEvent> read(OutboxName outbox, long[] positions, Position offset) throws SQLException {
+  List<Stored> read(OutboxName outbox, long[] positions, Position offset) throws SQLException {
     return database
         .queryBoth(
             PAGE.formatted(outbox.quotedName()),
@@ -72,7 +77,7 @@ final class PostgresRows {
   }
 
   /** Converts the rows of one result, and examines its columns only once. */
-  private final class EventMapper implements RowMapper<CdcEvent> {
+  private final class EventMapper implements RowMapper<Stored> {
     private final OutboxName outbox;
     private final String name;
     private final Position offset;
@@ -85,14 +90,24 @@ final class PostgresRows {
     }
 
     @Override
-    public CdcEvent map(ResultSet row) throws SQLException {
+    public Stored map(ResultSet row) throws SQLException {
       ChangeEvents.Table table = known == null ? tableOf(outbox, row.getMetaData()) : known;
       known = table;
       @Nullable Object[] values = new Object[table.types().size()];
       for (int i = 0; i < values.length; i++) {
         values[i] = table.types().get(i).read(row, i + 1);
       }
-      return new CdcEvent(events.storedRow(table, values, offset), name, CdcEvent.Source.TABLE);
+      int position = row.findColumn("position") - 1;
+      int first = row.findColumn("first_position") - 1;
+      long current = (Long) requireNonNull(values[position]);
+      // The event shows the row as it was inserted, like its change in the slot.
+      if (values[first] != null) {
+        values[position] = values[first];
+        values[first] = null;
+      }
+      return new Stored(
+          new CdcEvent(events.storedRow(table, values, offset), name, CdcEvent.Source.TABLE),
+          current);
     }
   }
 

@@ -3,8 +3,8 @@ package org.outboxconnect.connect.internal.cdc.store;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 
 /**
- * Divides an outbox's rows by their positions. The relay reads the pending rows up to the baseline
- * from the table, and gets the later rows from the slot.
+ * Divides an outbox's rows by their current positions. The relay reads the pending rows up to the
+ * baseline from the table, and gets the later rows from the slot.
  *
  * @param position the baseline, or {@link #INFINITE} while the slot cannot supply events
  */

@@ -18,8 +18,18 @@ public interface PendingStore {
   /** How many code points of an aggregate's ID a {@link Row} has. */
   int AGGREGATE_PREFIX = 100;
 
-  /** A waiting row, with the beginning of its aggregate's ID. */
-  record Row(RowKey key, String aggregatePrefix) {}
+  /**
+   * A waiting row, with the beginning of its aggregate's ID.
+   *
+   * @param position the row's current position, which decides its order. It differs from the one in
+   *     the key if the row has moved
+   */
+  record Row(RowKey key, long position, String aggregatePrefix) {
+
+    public boolean hasMoved() {
+      return position != key.position();
+    }
+  }
 
   /**
    * The waiting rows of a range, in the order of their positions.
@@ -36,8 +46,13 @@ public interface PendingStore {
    */
   record Writer(String name, long transactionId, boolean isPrepared) {}
 
-  /** The last position of an outbox, and all transactions that can still commit a row up to it. */
-  record Writers(long lastPosition, List<Writer> open) {}
+  /**
+   * The last position of an outbox, and all transactions that can still commit a row up to it.
+   *
+   * @param isSequenceCached whether sessions have reserved positions, so that any later transaction
+   *     can commit such a row too
+   */
+  record Writers(long lastPosition, List<Writer> open, boolean isSequenceCached) {}
 
   /**
    * Says which transactions had ended at one moment. IDs are compared in 32 bits, as the slot
@@ -54,19 +69,28 @@ public interface PendingStore {
   }
 
   enum RowState {
-    WAITING,
-    /** The row is published, held or acknowledged. */
+    /** The row is waiting, and the table supplies it. */
+    IN_TABLE,
+    /** The row is waiting, and the slot supplies it. */
+    IN_SLOT,
+    /** The row's event is held, and the slot supplies it, so its repeats keep it in order. */
+    HELD_FROM_SLOT,
+    /** The row is published or acknowledged, or the table has supplied its held event. */
     DONE,
-    GONE
+    GONE;
+
+    public boolean isWaiting() {
+      return this == IN_TABLE || this == IN_SLOT;
+    }
   }
 
   /**
    * The events of the first rows of a list.
    *
-   * @param keys how many keys of the list the result covers. A row that is not pending any more has
+   * @param rows how many rows of the list the result covers. A row that is not pending any more has
    *     no event
    */
-  record Events(int keys, List<SourceRecord> events) {}
+  record Events(int rows, List<SourceRecord> events) {}
 
   /**
    * Makes this connection the only reader of the slot's outboxes, or throws a transient error if
@@ -88,7 +112,8 @@ public interface PendingStore {
   Snapshot snapshot() throws SQLException;
 
   /**
-   * Returns the waiting rows after a position, up to {@code until} or a limit.
+   * Returns the waiting rows after a position, up to {@code until} or a limit. A range that ends at
+   * the baseline has only the rows that the table supplies.
    *
    * @param skipped positions to leave out
    */
@@ -104,9 +129,9 @@ public interface PendingStore {
    * Reads as many of the first rows as fit into the heap together. Each record gets the given
    * offset.
    *
-   * @param keys in the order of their positions
+   * @param rows in the order of their positions
    */
-  Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException;
+  Events read(OutboxName outbox, List<Row> rows, Position offset) throws SQLException;
 
   /**
    * Drops the slot if it is invalidated or undecodable, and creates it if it is missing and its

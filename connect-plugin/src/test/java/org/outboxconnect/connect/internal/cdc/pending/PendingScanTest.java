@@ -91,7 +91,7 @@ class PendingScanTest {
     }
 
     private void readPage(PendingScan scan) throws SQLException {
-      for (PendingStore.Row row : scan.next(Long.MAX_VALUE, (after, until) -> new long[0])) {
+      for (PendingStore.Row row : scan.next(Long.MAX_VALUE, until -> new long[0])) {
         long position = row.key().position();
         assertThat(returned.containsAll(predecessors.get(position)))
             .as("seed %d: row %d is in order", seed, position)
@@ -144,7 +144,8 @@ class PendingScanTest {
           open.stream()
               .map(each ->
                   new PendingStore.Writer("w" + each.number, each.hasId ? each.number : 0, false))
-              .toList());
+              .toList(),
+          false);
     }
 
     private PendingStore.Snapshot snapshot() {
@@ -162,7 +163,8 @@ class PendingScanTest {
       return new PendingStore.Page(
           examined.stream()
               .filter(position -> !returned.contains(position))
-              .map(position -> new PendingStore.Row(new RowKey("public.outbox", position, ""), ""))
+              .map(position ->
+                  new PendingStore.Row(new RowKey("public.outbox", position, ""), position, ""))
               .toList(),
           examined.size() < limit ? until : examined.get(limit - 1));
     }
