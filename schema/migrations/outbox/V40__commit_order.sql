@@ -34,7 +34,7 @@ BEGIN
     FROM unnest($1) AS outbox JOIN pg_attribute ON attrelid = outbox AND attname = 'first_position'
     UNION ALL
     SELECT format('publication "%%s" would send the new column "first_position" of %%s to a subscriber that may lack it', pubname, outbox),
-           'Finish or drop that subscription. Or add the column "first_position bigint" on the subscriber, and run the upgrade with the setting outbox.subscribers_ready = on.'
+           'Finish or drop that subscription. Or migrate the subscriber first; one without our other tables only needs the column "first_position bigint". Then run the upgrade with the setting outbox.subscribers_ready = on.'
     FROM unnest($1) AS outbox JOIN pg_publication_tables ON format('%%I.%%I', schemaname, tablename) = outbox::text
     WHERE pubname NOT IN (SELECT publication_name FROM %1$s.outbox_shards WHERE outbox_table = outbox AND relay <> 'polling')
       AND NOT EXISTS (
@@ -1656,3 +1656,10 @@ PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);
 END
 $schema$;
 -- scripts/migration has written the lines above.
+
+-- Creates the trigger outbox_order even if a conflict of names has kept the write functions from being regenerated.
+DO $block$
+BEGIN
+  PERFORM outbox_generate_order(entry) FROM outbox_registry AS entry WHERE outbox_is_outbox(outbox_table);
+END
+$block$;
