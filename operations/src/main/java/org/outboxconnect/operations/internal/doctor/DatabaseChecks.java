@@ -207,7 +207,7 @@ final class DatabaseChecks {
             "standby-unsynced",
             "slot " + slot,
             entry.copy().problem(entry.name()),
-            "Promoting that standby can lose the slot, so that pending events arrive in insertion order instead of commit order",
+            "Promoting that standby can lose the slot, so that pending events come from the table, and some can arrive twice",
             StandbyCopy.FIX);
       } else {
         report.unchecked(

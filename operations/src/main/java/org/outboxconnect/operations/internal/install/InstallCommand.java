@@ -304,7 +304,10 @@ public final class InstallCommand extends Subcommand {
     context.output().field("outbox", table);
     warnOfGaps(context);
     // A connector that is running may just be creating the slot.
-    if (problem != null && (problem.isAboutTopic() || problem.code().equals("slot_incomplete"))) {
+    if (problem != null
+        && (problem.isAboutTopic()
+            || problem.isAboutOrder()
+            || problem.code().equals("slot_incomplete"))) {
       context.output().warning(problem.text());
     } else if (problem != null) {
       throw CommandException.refused(problem.text(), problem.remedy());

@@ -46,8 +46,9 @@ final class OneTableReturn {
           SELECT column_texts ->> 'id', table_oid = %2$s::regclass
           FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid, %2$s::regclass::oid])
           WHERE table_oid IS NOT NULL
-          UNION ALL SELECT id::text, true FROM %1$s WHERE published_at IS NULL
-            AND (position, id) NOT IN (SELECT position, id FROM outbox_unsettled WHERE outbox_table = %2$s::regclass)
+          UNION ALL SELECT id::text, true FROM %1$s AS event WHERE published_at IS NULL
+            AND NOT EXISTS (SELECT FROM outbox_unsettled AS sent WHERE (sent.outbox_table, sent.id) = (%2$s::regclass, event.id)
+              AND sent.position IN (event.position, (to_jsonb(event) ->> 'first_position')::bigint))
         ) AS found (id, is_in_outbox) GROUP BY id HAVING bool_and(is_in_outbox)) AS events
       """;
 

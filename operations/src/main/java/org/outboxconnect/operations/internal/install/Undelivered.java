@@ -14,12 +14,17 @@ import org.outboxconnect.operations.internal.server.Sql;
  */
 record Undelivered(PostgresDatabase database, List<Outbox> outboxes, List<Outbox> withSlots) {
 
-  /** Omits the rows that Kafka has acknowledged, and the held events, which are counted apart. */
+  /**
+   * Omits the rows that Kafka has acknowledged, and the held events, which are counted apart. Both
+   * name a moved row by its first position, which is read through JSON because V39 lacks it.
+   */
   private static final String ROWS =
       """
       SELECT count(*) FROM %1$s AS event WHERE published_at IS NULL
-        AND NOT EXISTS (SELECT FROM outbox_unsettled AS sent WHERE (sent.outbox_table, sent.position, sent.id) = (%2$s::regclass, event.position, event.id))
-        AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE (held.outbox_table, held.row_position) = (%2$s::regclass, event.position))
+        AND NOT EXISTS (SELECT FROM outbox_unsettled AS sent WHERE (sent.outbox_table, sent.id) = (%2$s::regclass, event.id)
+          AND sent.position IN (event.position, (to_jsonb(event) ->> 'first_position')::bigint))
+        AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE (held.outbox_table, held.event_id) = (%2$s::regclass, event.id)
+          AND held.row_position IN (event.position, (to_jsonb(event) ->> 'first_position')::bigint))
       """;
 
   /** Counts the undelivered events in the tables, and in slots that no connector is reading. */

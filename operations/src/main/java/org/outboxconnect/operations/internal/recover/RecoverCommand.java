@@ -27,6 +27,7 @@ import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Snapshot;
+import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
 import picocli.CommandLine.Command;
@@ -166,7 +167,7 @@ public final class RecoverCommand extends Subcommand {
         throw Registration.copy(database, outbox, original);
       } else if (outbox.usesSlot()) {
         diagnoses.add(new Diagnosis(context, outbox));
-      } else if (outbox.problem(database) != null || LeftoverSlot.remedy(context).isPresent()) {
+      } else if (lacksRelay(outbox.problem(database)) || LeftoverSlot.remedy(context).isPresent()) {
         hasNewOutbox = true;
         String firstRelay =
             "run `outboxctl install --outbox %s --relay cdc`, or with --relay polling"
@@ -182,6 +183,11 @@ public final class RecoverCommand extends Subcommand {
       context.output().message("No outbox uses a slot. outboxctl install sets up CDC.");
     }
     return diagnoses;
+  }
+
+  /** An outbox that nobody uses can still have a problem of its order. */
+  private static boolean lacksRelay(@Nullable OutboxProblem problem) {
+    return problem != null && !problem.isAboutOrder();
   }
 
   /** Refuses a {@code --connector} that reads none of the outboxes, instead of ignoring it. */

@@ -45,7 +45,7 @@ public final class ServerRisks {
               "slot-idle-timeout",
               database.url().database(),
               "idle_replication_slot_timeout is " + timeout,
-              "If the connector is down for that long, PostgreSQL invalidates the slot. The connector then creates a new one, and sends the waiting events in the order of their inserts",
+              "If the connector is down for that long, PostgreSQL invalidates the slot. The connector then creates a new one, and sends the waiting events from the table",
               "set idle_replication_slot_timeout to 0"));
     }
     return risks;

@@ -65,7 +65,7 @@ public final class DropSlotCommand extends Subcommand {
       context
           .output()
           .message(
-              "Slot %s is dropped. The events now come from the table, in the order of their inserts."
+              "Slot %s is dropped. The events now come from the table."
                   .formatted(String.join(", ", slots)));
     }
     return ExitCode.OK;

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     description = {
       "Drop a stalled replication slot, and so release its WAL.",
       "Writers continue, and no event is lost. When Kafka is back, the connector sends the waiting"
-          + " events from the table, in the order of their inserts, and creates a new slot. It is"
+          + " events from the table, and creates a new slot. It is"
           + " safe to interrupt and to repeat. It needs REPLICATION and the outbox's relay role."
     })
 public final class SpillCommand extends Subcommand {

@@ -166,6 +166,42 @@ class InstallDatabaseIT {
   }
 
   @Test
+  void should_uninstall_beside_a_moved_row_that_kafka_has() throws SQLException {
+    ctl("install", "--schema=public").exits(0);
+    shop.append(1, 1, 1);
+    shop.run("UPDATE outbox SET position = DEFAULT, first_position = position");
+    assertThat(ctl("uninstall").exits(1).err()).contains("1 event(s) are undelivered");
+
+    shop.run(
+        "INSERT INTO outbox_unsettled (outbox_table, position, id, reason) SELECT 'outbox', first_position, id, 'locked' FROM outbox");
+
+    ctl("uninstall").exits(0);
+    ctl("uninstall", "--inbox-only").exits(0);
+    assertThat(shop.texts(InstallIT.LEFTOVERS)).isEmpty();
+  }
+
+  @Test
+  void should_add_the_first_position_only_when_the_subscriber_is_ready() throws SQLException {
+    apply(shop, SchemaScripts.OUTBOX.scripts().subList(0, 38));
+    shop.run(Sql.files("outbox", OutboxSetup.ROLES).toArray(String[]::new));
+    shop.run(
+        "SELECT outbox_set_relay('polling')",
+        "ALTER TABLE outbox OWNER TO CURRENT_USER",
+        "CREATE PUBLICATION reporting FOR ALL TABLES",
+        "SELECT pg_create_logical_replication_slot('reporting', 'pgoutput')");
+
+    assertThat(ctl("install").exits(1).text())
+        .contains("outbox.subscribers_ready", "-f schema/migrations/outbox/V40__commit_order.sql");
+
+    shop.ctl()
+        .withoutConnect()
+        .with("PGOPTIONS", "-c outbox.subscribers_ready=on")
+        .run("install", "--yes")
+        .exits(0);
+    assertThat(shop.texts("SELECT problem FROM outbox_status")).containsOnlyNulls();
+  }
+
+  @Test
   void should_refuse_what_would_take_over_or_strand_events() throws SQLException {
     shop.run("CREATE PUBLICATION outbox");
     assertThat(ctl("install").exits(1).err()).contains("Publication [outbox] exists");

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.operations.internal.Ctl;
@@ -40,6 +41,42 @@ class AgreementIT {
       assertThat(ctl().run(command, "--ignore", "publish-errors").exits(0).text())
           .doesNotContain("TimeoutException");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          sequence_cached    | ALTER TABLE outbox ALTER position SET CACHE 100
+          sequence_restarted | INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, position) OVERRIDING SYSTEM VALUE VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', 500); SELECT setval('outbox_position_seq', 1)
+          order_trigger_off  | ALTER TABLE outbox DISABLE TRIGGER outbox_order
+          order_move_failed  | INSERT INTO outbox_unmoved VALUES ('outbox', now(), 1, 'P0001')
+          """)
+  void should_only_warn_of_a_fault_of_the_order(String code, String fault) throws Exception {
+    withSlotThatIsUpToDate();
+    db.run(fault);
+
+    assertThat(ctl().run("status").exits(1).out())
+        .contains(code, "out of order")
+        .doesNotContain("outboxctl recover", "do what the problem says");
+    assertThat(ctl().run("doctor").exits(1).out())
+        .contains("WARNING outbox-problem", "out of order")
+        .doesNotContain("outboxctl recover", "do what the problem says");
+    assertThat(ctl().run("install", "--yes").exits(0).text()).contains("is installed");
+  }
+
+  @Test
+  void should_not_blame_the_order_for_late_events() throws Exception {
+    withSlotThatIsUpToDate();
+    db.run(
+        "ALTER TABLE outbox DISABLE TRIGGER outbox_order",
+        "DELETE FROM outbox_heartbeat",
+        "UPDATE outbox_registry SET relay_since = now() - interval '1 hour'");
+
+    assertThat(ctl().run("doctor").exits(1).out())
+        .contains("outbox-problem", "relay-delayed")
+        .containsOnlyOnce("To repair it");
   }
 
   @Test

@@ -54,6 +54,11 @@ public record OutboxProblem(String code, String text) {
     return RelayStatus.isAboutTopic(code);
   }
 
+  /** Whether the problem concerns only the order of the table. */
+  public boolean isAboutOrder() {
+    return RelayStatus.isAboutOrder(code);
+  }
+
   /** Formats an outboxctl command, in backticks, for use in advice to an operator. */
   public interface Command {
 
@@ -117,6 +122,13 @@ public record OutboxProblem(String code, String text) {
               + outboxctl.withConnect("recover", "--publication outbox_events");
       case "rows_unsettled" ->
           "correct the trigger or rule on the outbox, or end the transaction that locks its rows";
+      case "sequence_cached" -> "run the ALTER SEQUENCE statement that the problem names";
+      case "sequence_restarted" ->
+          "let the relay deliver the pending rows, or run the setval that the problem names";
+      case "order_trigger_off" ->
+          "restore the trigger outbox_order with the statements that the problem names";
+      case "order_move_failed" ->
+          "correct the trigger, rule or publication that refuses an UPDATE of the outbox";
       case "held_stranded" ->
           "run OutboxCdcSource on the slot that the problem names, as with "
               + outboxctl.withConnect("install", "--set transforms.guard.on.violation=park")

@@ -29,10 +29,10 @@ public final class WidePublications {
       """;
 
   /**
-   * The last outbox migration that a subscriber may apply before its publisher. The next one drops
-   * tables and columns whose changes the publisher can still send.
+   * The outbox migration that a subscriber must not apply before its publisher. It drops tables and
+   * columns whose changes the publisher can still send.
    */
-  private static final int LAST_FOR_SUBSCRIBER_FIRST = 36;
+  private static final int PUBLISHER_FIRST = 37;
 
   private WidePublications() {}
 
@@ -95,8 +95,9 @@ public final class WidePublications {
     if (installed == 0) {
       words.add("-f schema/install/%s.sql".formatted(part));
     } else {
+      boolean mustStop = part == SchemaPart.OUTBOX && installed < PUBLISHER_FIRST;
       part.history().fileNames().stream()
-          .limit(part == SchemaPart.OUTBOX ? LAST_FOR_SUBSCRIBER_FIRST : part.latest())
+          .limit(mustStop ? PUBLISHER_FIRST - 1 : part.latest())
           .skip(installed)
           .forEach(file -> words.add("-f schema/migrations/%s/%s".formatted(part, file)));
     }

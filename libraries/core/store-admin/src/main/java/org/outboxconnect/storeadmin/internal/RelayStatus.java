@@ -152,6 +152,16 @@ public record RelayStatus(
         && (problemCode.startsWith("slot_") || problemCode.startsWith("publication_"));
   }
 
+  /** Whether the table can have events in the wrong order, which does not keep them from Kafka. */
+  public boolean risksOrder() {
+    return problemCode != null && isAboutOrder(problemCode);
+  }
+
+  /** Whether a problem with this code concerns only the order of the table. */
+  public static boolean isAboutOrder(String problemCode) {
+    return problemCode.startsWith("sequence_") || problemCode.startsWith("order_");
+  }
+
   /** Whether the relay is {@code OutboxCdcSource}. */
   public boolean isCdc() {
     return relay.equals("cdc");

@@ -117,7 +117,7 @@ final class TableCheck {
         ? List.of()
         : List.of(
             problem(
-                "The sequence for column [position] needs INCREMENT 1 and CACHE 1 to preserve insertion order. [Hint: ALTER SEQUENCE %s INCREMENT 1 CACHE 1]"
+                "The sequence for column [position] needs INCREMENT 1 and CACHE 1 to keep the events in order. [Hint: ALTER SEQUENCE %s INCREMENT 1 CACHE 1]"
                     .formatted(table.sequence())));
   }
 

@@ -265,7 +265,9 @@ public record OutboxRules(
     boolean reportedForSlot =
         slots.stream().flatMap(slot -> slot.judgements().stream()).anyMatch(OutboxRules::isBroken);
     boolean isWarning =
-        status.readsTable() || List.of("relay_switching", "relay_unknown").contains(problem.code());
+        status.readsTable()
+            || status.risksOrder()
+            || List.of("relay_switching", "relay_unknown").contains(problem.code());
     return Diagnosis.of(
             NEEDS_REPAIR,
             new Hinted(problem.text(), "").problem(),

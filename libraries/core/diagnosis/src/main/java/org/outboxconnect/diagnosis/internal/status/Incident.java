@@ -79,8 +79,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Whether a finding is about a broken slot or publication that the connector does not need,
-   * because it can deliver from the table. Such a finding never explains why delivery has stopped.
+   * Whether a finding is about the order of the table, or about a broken slot or publication that
+   * the connector does not need, because it can deliver from the table. Such a finding never
+   * explains why delivery has stopped.
    */
   private static boolean isBypassed(Finding finding) {
     SlotStatus slot = finding.slot();
@@ -89,7 +90,12 @@ public record Incident(Finding cause, List<Finding> effects) {
           && slot.look().sample().keepsRowsOf(slot.assessment().slot());
     }
     RelayStatus status = finding.outbox() == null ? null : finding.outbox().sample().status();
-    return finding.kind() == Condition.NEEDS_REPAIR && status != null && status.readsTable();
+    if (finding.kind() != Condition.NEEDS_REPAIR || status == null) {
+      return false;
+    }
+    // A polling relay refuses to start with a cached sequence.
+    boolean stopsRelay = status.isPolling() && "sequence_cached".equals(status.problemCode());
+    return status.readsTable() || (status.risksOrder() && !stopsRelay);
   }
 
   /**

@@ -81,6 +81,8 @@ class KeptEventsVerdictsTest {
   @CsvSource({
     "slot_undecodable, NEEDS_REPAIR,    WARNING",
     "relay_unknown,    NEEDS_REPAIR,    WARNING",
+    "sequence_cached,  NEEDS_REPAIR,    WARNING",
+    "order_move_failed, NEEDS_REPAIR,   WARNING",
     "rows_unsettled,   NEEDS_REPAIR,    CRITICAL"
   })
   void should_report_the_problems_of_the_outbox(String code, Condition kind, Severity severity) {

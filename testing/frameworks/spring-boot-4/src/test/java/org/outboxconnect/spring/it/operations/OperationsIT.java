@@ -175,6 +175,10 @@ class OperationsIT {
           "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now()");
 
       assertThat(health(app)).startsWith("UP").contains("publish-errors=", "TimeoutException");
+
+      jdbc.execute("ALTER TABLE outbox ALTER position SET CACHE 100");
+
+      assertThat(health(app)).startsWith("UP").contains("problemCode=sequence_cached");
     }
   }
 
