@@ -24,7 +24,7 @@ public final class OursSide extends PackagedSide implements SlotSide {
    */
   private static final String IS_SETTLED =
       """
-      SELECT relay <> 'cdc' OR (SELECT max(position) FROM outbox WHERE published_at IS NULL)
+      SELECT relay <> 'cdc' OR (SELECT coalesce(first_position, position) FROM outbox WHERE published_at IS NULL ORDER BY position DESC LIMIT 1)
         IS NOT DISTINCT FROM (SELECT row_position FROM outbox_held ORDER BY slot_name DESC, place DESC LIMIT 1)
       FROM outbox_registry WHERE outbox_table = 'outbox'::regclass\
       """;

@@ -11,13 +11,20 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.outboxconnect.bench.event.BenchEvent;
 import org.outboxconnect.client.OutboxEvent;
 
 /**
- * Transactions of one call each, on connections of its own that take turns. BEGIN travels with the
- * call, and COMMIT is the second round trip. The events are made before the clock starts. The
- * connections end with their server.
+ * Transactions of one call each, on connections of its own. BEGIN travels with the call, and COMMIT
+ * is the second round trip. The events are made before the clock starts. The connections end with
+ * their server.
  */
 final class Series {
 
@@ -28,7 +35,9 @@ final class Series {
     /** As {@link #BUSY}, with a tenth as many transactions, because each takes long. */
     LONG,
     /** Each connection of a pool writes once in a second. */
-    QUIET
+    QUIET,
+    /** All connections write at the same time, without a pause. */
+    CONCURRENT
   }
 
   private final String name;
@@ -104,6 +113,16 @@ final class Series {
   void run(int transactions) throws SQLException {
     long walBefore = database.walBytes();
     long serverBefore = serverClock();
+    if (phase == Phase.CONCURRENT) {
+      runAtOnce(transactions);
+    } else {
+      runInTurns(transactions);
+    }
+    serverNanos += serverClock() - serverBefore;
+    walBytes += database.walBytes() - walBefore;
+  }
+
+  private void runInTurns(int transactions) throws SQLException {
     for (int i = 0; i < transactions; i++) {
       List<OutboxEvent> events = nextEvents();
       Connection connection = connections.get(i % connections.size());
@@ -112,8 +131,41 @@ final class Series {
       connection.commit();
       nanos[measured++] = System.nanoTime() - start;
     }
-    serverNanos += serverClock() - serverBefore;
-    walBytes += database.walBytes() - walBefore;
+  }
+
+  /**
+   * Gives each transaction an equal share of the slice's time. Its own duration would mostly show
+   * how long it has waited for a processor.
+   */
+  private void runAtOnce(int transactions) throws SQLException {
+    Queue<List<OutboxEvent>> calls = new ConcurrentLinkedQueue<>();
+    for (int i = 0; i < transactions; i++) {
+      calls.add(nextEvents());
+    }
+    List<Callable<Boolean>> writers = new ArrayList<>();
+    for (Connection connection : connections) {
+      writers.add(() -> {
+        for (List<OutboxEvent> events; (events = calls.poll()) != null; ) {
+          call.write(connection, events);
+          connection.commit();
+        }
+        return true;
+      });
+    }
+    try (ExecutorService threads = Executors.newFixedThreadPool(writers.size())) {
+      long start = System.nanoTime();
+      for (Future<Boolean> writer : threads.invokeAll(writers)) {
+        writer.get();
+      }
+      long share = (System.nanoTime() - start) / transactions;
+      Arrays.fill(nanos, measured, measured + transactions, share);
+      measured += transactions;
+    } catch (ExecutionException e) {
+      throw new SQLException("A writer of %s has failed".formatted(name), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
   }
 
   private long serverClock() {

@@ -40,6 +40,9 @@ public final class WriterBenchmark implements Benchmark {
   /** The connections of a quiet series. */
   private static final int POOL = 20;
 
+  /** The connections of a concurrent series. Each makes as many calls as a busy series. */
+  private static final int WRITERS = 8;
+
   /** A quiet series takes a second for each slice, so it has one for so many other transactions. */
   private static final int QUIET_SHARE = 125;
 
@@ -81,6 +84,7 @@ public final class WriterBenchmark implements Benchmark {
             series("retained_1", 1, retained),
             series("adopted_1", 1, new PlainInsert(WriterDatabase.ADOPTED)),
             order("order", transientRows),
+            pooled("eight_writers_1", Phase.CONCURRENT, transientRows, database::connect),
             pooled("quiet_1", Phase.QUIET, transientRows, database::connect));
     stock =
         List.of(
@@ -94,6 +98,7 @@ public final class WriterBenchmark implements Benchmark {
             series("insert_10", 10, insert),
             series("insert_100", 100, insert),
             order("handwritten_order", handwritten),
+            pooled("eight_handwritten_1", Phase.CONCURRENT, handwritten, database::connect),
             pooled("quiet_handwritten_1", Phase.QUIET, handwritten, database::connect));
   }
 
@@ -116,7 +121,13 @@ public final class WriterBenchmark implements Benchmark {
   private Series pooled(String name, Phase phase, Call call, Connections source)
       throws SQLException {
     List<Connection> pool = new ArrayList<>();
-    while (pool.size() < (phase == Phase.QUIET ? POOL : 1)) {
+    int size =
+        switch (phase) {
+          case BUSY, LONG -> 1;
+          case QUIET -> POOL;
+          case CONCURRENT -> WRITERS;
+        };
+    while (pool.size() < size) {
       pool.add(source.open());
     }
     return new Series(name, phase, 1, false, call, pool, database);
@@ -146,6 +157,12 @@ public final class WriterBenchmark implements Benchmark {
                 cost("transient", "handwritten", "_1").withBar(1.8),
                 cost("transient", "handwritten", "_1_cpu").withBar(2.0),
                 cpu("quiet_vs_handwritten", "quiet", "quiet_handwritten").withBar(1.7),
+                Ratio.of(
+                    "eight_writers_vs_handwritten_1",
+                    micros(Side.OURS, "eight_writers_1"),
+                    micros(Side.STOCK, "eight_handwritten_1"),
+                    LOWER),
+                cpu("eight_writers_vs_handwritten", "eight_writers", "eight_handwritten"),
                 cost("one_table", "handwritten", "_1"),
                 cost("one_table", "handwritten", "_1_cpu").withBar(1.2),
                 cost("transient", "plain_insert", "_1"),
@@ -164,6 +181,8 @@ public final class WriterBenchmark implements Benchmark {
     lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
     lines.add(micros(Side.OURS, "quiet_1_cpu"));
     lines.add(micros(Side.STOCK, "quiet_handwritten_1_cpu"));
+    lines.add(micros(Side.OURS, "eight_writers_1_cpu"));
+    lines.add(micros(Side.STOCK, "eight_handwritten_1_cpu"));
     return lines;
   }
 
@@ -220,6 +239,7 @@ public final class WriterBenchmark implements Benchmark {
     database.reset();
     measure(Phase.BUSY, SLICES, transactions / SLICES);
     measure(Phase.LONG, SLICES, Math.max(1, transactions / LONG_SHARE / SLICES));
+    measure(Phase.CONCURRENT, SLICES, WRITERS * transactions / SLICES);
     for (Series one : seriesIn(Phase.QUIET)) {
       one.start(POOL * WARM_UP_WRITES);
       one.run(POOL * WARM_UP_WRITES);

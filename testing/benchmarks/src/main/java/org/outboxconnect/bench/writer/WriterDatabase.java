@@ -70,7 +70,7 @@ final class WriterDatabase implements AutoCloseable {
     execute(
         """
         CREATE TABLE %1$s (LIKE %2$s INCLUDING ALL);
-        ALTER TABLE %1$s DROP COLUMN position, DROP COLUMN transient;
+        ALTER TABLE %1$s DROP COLUMN position, DROP COLUMN first_position, DROP COLUMN transient;
         GRANT INSERT ON %1$s TO %3$s\
         """
             .formatted(ADOPTED, PLAIN, SERVICE));
