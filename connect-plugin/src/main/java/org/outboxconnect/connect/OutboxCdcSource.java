@@ -34,7 +34,7 @@ public final class OutboxCdcSource extends SlotConnector {
       registered for an outbox does that. A second slot on the same table merely streams.
 
       **Reading from the table.** The connector reads from the table whatever the slot cannot \
-      supply, before any newer change. Those events have the order of the polling relay, and can \
+      supply, before any newer change. Those events keep their commit order, but can \
       arrive twice, also under exactly-once. Once Kafka acknowledges, the connector recreates a \
       slot that is missing, invalidated or undecodable, unless `outboxctl drop-slot` has dropped \
       it. It does not repair a publication, but keeps delivering from the table until you do.

@@ -50,9 +50,9 @@ public final class PollingOutboxSource extends SourceConnector {
 
       **Delivery.** Every committed event is delivered at least once, in whatever order \
       transactions commit. After a crash, each task can redeliver up to `batch.size` times \
-      `batches.in.flight` events. Two events of an aggregate keep their order if the first commits \
-      before the second is inserted, which holds if writers lock or update the aggregate's row \
-      first.
+      `batches.in.flight` events. On PostgreSQL, an aggregate's events arrive in \
+      [commit order](../guarantees.md#commit-order). In another SQL database, writers must \
+      [lock the aggregate's row first](../guarantees.md#when-to-lock-first).
 
       **Tasks.** Each aggregate belongs to one of 64 buckets, and each bucket to one task, whose \
       session holds its advisory lock. You can change `tasks.max` at any time.

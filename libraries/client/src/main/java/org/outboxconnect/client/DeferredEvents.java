@@ -16,9 +16,10 @@ import org.outboxconnect.contract.internal.Queries;
  * class is for integrations with a framework that delays its own statements, as JPA does. It is not
  * thread-safe.
  *
- * <p>A polling relay sends an aggregate's events in the order of their rows. That is the commit
- * order only if each transaction locks the aggregate before it writes the row. The rows must
- * therefore follow the framework's delayed updates, which take those locks.
+ * <p>A polling relay sends an aggregate's events in the order of their rows. Outside PostgreSQL,
+ * and in a replay, that is the commit order only if each transaction locks the aggregate before it
+ * writes the row. The rows must therefore follow the framework's delayed updates, which take those
+ * locks.
  *
  * <p>Each call of {@link #add} is an <i>entry</i>, and the entries are numbered from 0.
  *

@@ -318,8 +318,13 @@ public final class OutboxWriter {
     }
 
     /**
-     * Locks the aggregate of each event until the transaction ends, so that the polling relay
-     * publishes each aggregate's events in commit order. Off by default; CDC does not need it.
+     * Locks the aggregate of each event until the transaction ends, so that its events are inserted
+     * in commit order. It is off by default, and needs PostgreSQL.
+     *
+     * <p>Every relay of the full installation delivers in commit order without this lock, if the
+     * transactions lock a common row at any time. The lock gives that order to replays, audits, the
+     * repair of the one-table setup, and transactions that run {@code SET CONSTRAINTS ALL
+     * IMMEDIATE}. Locking the aggregate's row before the append has the same effect.
      *
      * <p>It costs one more round trip, and an advisory lock per aggregate. With its default
      * settings, a PostgreSQL server allows 6,400 locks for all sessions together. Transactions that

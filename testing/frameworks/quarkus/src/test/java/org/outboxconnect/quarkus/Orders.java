@@ -23,7 +23,7 @@ class Orders {
   @Transactional(rollbackOn = SQLException.class)
   void place(String orderId) throws SQLException {
     entities.persist(new Order(orderId));
-    entities.flush(); // the row lock orders the aggregate's events
+    entities.flush(); // outside PostgreSQL, the row lock orders the aggregate's events
     try (Connection connection = dataSource.getConnection()) {
       OUTBOX.append(
           connection, OutboxEvent.of("order", orderId, "OrderPlaced", "{\"total\": 12.5}"));

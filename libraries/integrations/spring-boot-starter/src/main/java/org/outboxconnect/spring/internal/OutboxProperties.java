@@ -30,14 +30,15 @@ public class OutboxProperties {
   private String topicPattern = "${aggregate_type}.events";
 
   /**
-   * Whether to lock the aggregate of each event until commit, which gives commit order under
-   * polling. It takes advisory locks, and needs PostgreSQL.
+   * Whether to lock the aggregate of each event until commit, which gives commit order to replays,
+   * audits and a one-table repair too. It takes advisory locks, and needs PostgreSQL.
    */
   private boolean lockAggregates;
 
   /**
-   * Whether to flush pending JPA changes before each publish, so that their row locks order the
-   * events under polling. Turn it off to publish from entity callbacks or with incomplete entities.
+   * Whether to flush pending JPA changes before each publish, so that their row locks precede the
+   * events, which orders those in every SQL database. Turn it off to publish from entity callbacks
+   * or with incomplete entities.
    */
   private boolean flushBeforePublish = true;
 

@@ -75,9 +75,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
     Tracked transaction =
         transaction().orElseThrow(() -> Events.otherThread().orElseGet(Events::noTransaction));
     if (flushes) {
-      // Flush the pending JPA changes before writing the events. A polling relay keeps an
-      // aggregate's events in order only if the aggregate's row is locked before the event is
-      // written. Without the flush, JPA would update and lock that row only at commit.
+      // Flush the pending JPA changes before writing the events. Outside PostgreSQL, and in a
+      // replay, an aggregate's events keep their order only if its row is locked before the event
+      // is written. Without the flush, JPA would update and lock that row only at commit.
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
