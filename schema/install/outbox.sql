@@ -6614,13 +6614,13 @@ BEGIN
   END IF;
   EXECUTE format(
     $query$WITH own AS (
-       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER (PARTITION BY aggregate_hash) AS events
-       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2),
+       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER alike > 1 AND min(row_position) OVER alike <= $3 AS may_change
+       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2 WINDOW alike AS (PARTITION BY aggregate_hash)),
      located AS MATERIALIZED (
-       SELECT place, aggregate_hash, CASE WHEN row_position > $3 THEN $3 + 1::numeric ELSE (
+       SELECT place, aggregate_hash, (
          SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
-         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) END AS rank
-       FROM own WHERE events > 1),
+         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) AS rank
+       FROM own WHERE may_change),
      ranked AS MATERIALIZED (
        SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
        FROM located WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
@@ -7793,7 +7793,8 @@ EXECUTE pg_catalog.replace($source$
 -- outbox_generate_functions calls this function. It creates nothing if a user's function has that name, which
 -- outbox_status then reports. It locks the table as outbox_create_replay_trigger does.
 --
--- The settings keep a plan that was cached for an empty table cheap when the table has a backlog.
+-- The settings keep a plan that was cached for an empty table cheap when the table has a backlog. On a partitioned outbox,
+-- that plan locks every partition, so a commit waits only briefly for a partition that somebody else has locked.
 CREATE FUNCTION outbox_generate_order(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -7812,7 +7813,8 @@ BEGIN
   ELSIF existing.prosrc IS DISTINCT FROM body THEN
     EXECUTE format(
       'CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-       SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS %L', signature, body);
+       SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off %s AS %L',
+      signature, CASE class.relkind WHEN 'p' THEN 'SET lock_timeout = 200' END, body);
   END IF;
   IF existing.oid IS NULL THEN
     EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, 'Private: moves the rows of an overtaken transaction to the end of the order.');
@@ -7854,7 +7856,7 @@ BEGIN
   SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
   IF code = 'sequence_cached' THEN
     message := format(
-      '%s, because sequence %2$s does not hand out its values in order. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+      '%s, because sequence %2$s does not hand out its values in order. A polling relay sends nothing meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
   ELSIF code = 'sequence_restarted' THEN
     message := format(
       '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',
@@ -7929,11 +7931,13 @@ EXECUTE pg_catalog.replace($source$
 -- when the transaction has all its row locks, and sees the events of every transaction that had one of them before. If one
 -- of those is pending, belongs to one of our aggregates and has a later position, all our rows move to new positions.
 --
--- The trigger fires for each row, in the order of the inserts. The first call decides for all rows, and notes the last
--- decided position in a setting, which ends with the transaction or savepoint. These cases move without a check:
+-- The trigger fires for each row. A call decides for its row and all later ones, and notes their range in a setting, which
+-- ends with the transaction or savepoint. An earlier row fires afterwards only if its statement has nested another insert.
+-- These cases move without a check:
 --
 -- - Above READ COMMITTED, the snapshot hides the other transaction. The rows move whenever somebody else has drawn a position.
--- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row.
+-- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row,
+--   unless a later row has fired before.
 -- - A transaction that has stayed open for long would have to read too many rows.
 --
 -- A visible row belongs to us if its transaction is in progress. Comparing xmin alone would miss the rows of a savepoint.
@@ -7946,35 +7950,43 @@ AS $function$
 DECLARE
   last_drawn bigint;
   own_last bigint;
+  decided int8range;
   isolation text;
-  is_only_row boolean;
   must_move boolean;
   own_rows refcursor;
   own record;
+  new_place record;
 BEGIN
   last_drawn := pg_sequence_last_value({{sequence}});
-  IF (NEW.position < last_drawn) IS NOT TRUE OR NEW.published_at IS NOT NULL
-     OR NEW.position <= nullif(current_setting({{decided}}, true), '')::bigint THEN
+  isolation := current_setting('transaction_isolation');
+  IF (NEW.position < last_drawn) IS NOT TRUE THEN
+    IF isolation = 'serializable' THEN
+      PERFORM set_config({{decided}}, int8range(NEW.position, NEW.position, '[]')::text, true);
+    END IF;
+    RETURN NULL;
+  END IF;
+  decided := nullif(current_setting({{decided}}, true), '');
+  IF NEW.position <@ decided OR NEW.published_at IS NOT NULL THEN
     RETURN NULL;
   END IF;
 
   BEGIN
     own_last := currval({{sequence}});
   EXCEPTION WHEN object_not_in_prerequisite_state THEN
-    NULL; -- This session has supplied its positions.
+    NULL;
   END;
   IF (own_last >= NEW.position) IS NOT TRUE THEN
-    own_last := last_drawn;
+    RETURN NULL; -- The session has supplied the position, as a restore does.
+  ELSIF isolation = 'serializable' AND (NEW.position < lower(decided)) IS NOT TRUE THEN
+    own_last := NEW.position;
   END IF;
-  isolation := current_setting('transaction_isolation');
-  is_only_row := own_last = NEW.position;
 
   IF isolation = 'serializable' OR last_drawn - own_last > 10000 THEN
     must_move := true;
   ELSIF isolation = 'repeatable read' THEN
     must_move := own_last < last_drawn OR own_last - NEW.position >= (
       SELECT count(*) FROM {{table}} WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}});
-  ELSIF is_only_row THEN
+  ELSIF own_last = NEW.position THEN
     PERFORM FROM {{table}}
     WHERE published_at IS NULL AND position > NEW.position AND position <= last_drawn
       AND (aggregate_id = NEW.aggregate_id AND aggregate_type = NEW.aggregate_type) IS TRUE LIMIT 1;
@@ -7992,22 +8004,25 @@ BEGIN
 
   -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
   IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
-    IF is_only_row OR isolation = 'serializable' THEN
+    IF own_last = NEW.position THEN
       OPEN own_rows FOR
-        SELECT tableoid, ctid, created_at FROM {{table}}
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
         WHERE tableoid = TG_RELID AND ctid = (SELECT currtid2(TG_RELID::regclass::text, NEW.ctid)) {{in_new_partition}};
     ELSE
       OPEN own_rows FOR
-        SELECT tableoid, ctid, created_at FROM {{table}}
-        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}} ORDER BY position;
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
+        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}}
+        ORDER BY coalesce(first_position, position);
     END IF;
     LOOP
       FETCH own_rows INTO own;
       EXIT WHEN NOT FOUND;
       UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
-      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}};
+      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}} RETURNING ctid INTO new_place;
+      -- A user's trigger can skip the update, or take it for a sign of delivery and remove or clear the event.
+      PERFORM FROM {{table}} WHERE tableoid = own.tableoid AND ctid = new_place.ctid {{in_own_partition}} AND {{event}} = own.event;
       IF NOT FOUND THEN
-        RAISE triggered_action_exception; -- A trigger or a rule has skipped the update.
+        RAISE triggered_action_exception;
       END IF;
     END LOOP;
     CLOSE own_rows;
@@ -8019,12 +8034,10 @@ BEGIN
       EXECUTE format('SET CONSTRAINTS %s.%I IMMEDIATE', own.home, own.conname);
     END LOOP;
   END IF;
-  IF isolation <> 'serializable' THEN
-    PERFORM set_config({{decided}}, own_last::text, true);
-  END IF;
+  PERFORM set_config({{decided}}, int8range(NEW.position, own_last, '[]')::text, true);
   RETURN NULL;
 EXCEPTION WHEN OTHERS OR assert_failure THEN
-  PERFORM set_config({{decided}}, coalesce(last_drawn, 9223372036854775807)::text, true);
+  PERFORM set_config({{decided}}, int8range(NULL, last_drawn, '[]')::text, true);
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
   EXCEPTION WHEN OTHERS THEN
@@ -8036,6 +8049,7 @@ $template$::text, jsonb_build_object(
     'table', entry.outbox_table::text,
     'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
     'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
+    'event', 'ROW(id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)'::text,
     'known_slots', $name$outbox_home.outbox_slots$name$::text,
     'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
     'slots', quote_literal(ARRAY(

@@ -23,13 +23,13 @@ BEGIN
   END IF;
   EXECUTE format(
     $query$WITH own AS (
-       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER (PARTITION BY aggregate_hash) AS events
-       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2),
+       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER alike > 1 AND min(row_position) OVER alike <= $3 AS may_change
+       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2 WINDOW alike AS (PARTITION BY aggregate_hash)),
      located AS MATERIALIZED (
-       SELECT place, aggregate_hash, CASE WHEN row_position > $3 THEN $3 + 1::numeric ELSE (
+       SELECT place, aggregate_hash, (
          SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
-         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) END AS rank
-       FROM own WHERE events > 1),
+         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) AS rank
+       FROM own WHERE may_change),
      ranked AS MATERIALIZED (
        SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
        FROM located WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),

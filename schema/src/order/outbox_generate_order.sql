@@ -2,7 +2,8 @@
 -- outbox_generate_functions calls this function. It creates nothing if a user's function has that name, which
 -- outbox_status then reports. It locks the table as outbox_create_replay_trigger does.
 --
--- The settings keep a plan that was cached for an empty table cheap when the table has a backlog.
+-- The settings keep a plan that was cached for an empty table cheap when the table has a backlog. On a partitioned outbox,
+-- that plan locks every partition, so a commit waits only briefly for a partition that somebody else has locked.
 CREATE FUNCTION outbox_generate_order(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -21,7 +22,8 @@ BEGIN
   ELSIF existing.prosrc IS DISTINCT FROM body THEN
     EXECUTE format(
       'CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-       SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS %L', signature, body);
+       SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off %s AS %L',
+      signature, CASE class.relkind WHEN 'p' THEN 'SET lock_timeout = 200' END, body);
   END IF;
   IF existing.oid IS NULL THEN
     EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, 'Private: moves the rows of an overtaken transaction to the end of the order.');

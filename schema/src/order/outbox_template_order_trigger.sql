@@ -5,11 +5,13 @@
 -- when the transaction has all its row locks, and sees the events of every transaction that had one of them before. If one
 -- of those is pending, belongs to one of our aggregates and has a later position, all our rows move to new positions.
 --
--- The trigger fires for each row, in the order of the inserts. The first call decides for all rows, and notes the last
--- decided position in a setting, which ends with the transaction or savepoint. These cases move without a check:
+-- The trigger fires for each row. A call decides for its row and all later ones, and notes their range in a setting, which
+-- ends with the transaction or savepoint. An earlier row fires afterwards only if its statement has nested another insert.
+-- These cases move without a check:
 --
 -- - Above READ COMMITTED, the snapshot hides the other transaction. The rows move whenever somebody else has drawn a position.
--- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row.
+-- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row,
+--   unless a later row has fired before.
 -- - A transaction that has stayed open for long would have to read too many rows.
 --
 -- A visible row belongs to us if its transaction is in progress. Comparing xmin alone would miss the rows of a savepoint.
@@ -22,35 +24,43 @@ AS $function$
 DECLARE
   last_drawn bigint;
   own_last bigint;
+  decided int8range;
   isolation text;
-  is_only_row boolean;
   must_move boolean;
   own_rows refcursor;
   own record;
+  new_place record;
 BEGIN
   last_drawn := pg_sequence_last_value({{sequence}});
-  IF (NEW.position < last_drawn) IS NOT TRUE OR NEW.published_at IS NOT NULL
-     OR NEW.position <= nullif(current_setting({{decided}}, true), '')::bigint THEN
+  isolation := current_setting('transaction_isolation');
+  IF (NEW.position < last_drawn) IS NOT TRUE THEN
+    IF isolation = 'serializable' THEN
+      PERFORM set_config({{decided}}, int8range(NEW.position, NEW.position, '[]')::text, true);
+    END IF;
+    RETURN NULL;
+  END IF;
+  decided := nullif(current_setting({{decided}}, true), '');
+  IF NEW.position <@ decided OR NEW.published_at IS NOT NULL THEN
     RETURN NULL;
   END IF;
 
   BEGIN
     own_last := currval({{sequence}});
   EXCEPTION WHEN object_not_in_prerequisite_state THEN
-    NULL; -- This session has supplied its positions.
+    NULL;
   END;
   IF (own_last >= NEW.position) IS NOT TRUE THEN
-    own_last := last_drawn;
+    RETURN NULL; -- The session has supplied the position, as a restore does.
+  ELSIF isolation = 'serializable' AND (NEW.position < lower(decided)) IS NOT TRUE THEN
+    own_last := NEW.position;
   END IF;
-  isolation := current_setting('transaction_isolation');
-  is_only_row := own_last = NEW.position;
 
   IF isolation = 'serializable' OR last_drawn - own_last > 10000 THEN
     must_move := true;
   ELSIF isolation = 'repeatable read' THEN
     must_move := own_last < last_drawn OR own_last - NEW.position >= (
       SELECT count(*) FROM {{table}} WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}});
-  ELSIF is_only_row THEN
+  ELSIF own_last = NEW.position THEN
     PERFORM FROM {{table}}
     WHERE published_at IS NULL AND position > NEW.position AND position <= last_drawn
       AND (aggregate_id = NEW.aggregate_id AND aggregate_type = NEW.aggregate_type) IS TRUE LIMIT 1;
@@ -68,22 +78,25 @@ BEGIN
 
   -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
   IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
-    IF is_only_row OR isolation = 'serializable' THEN
+    IF own_last = NEW.position THEN
       OPEN own_rows FOR
-        SELECT tableoid, ctid, created_at FROM {{table}}
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
         WHERE tableoid = TG_RELID AND ctid = (SELECT currtid2(TG_RELID::regclass::text, NEW.ctid)) {{in_new_partition}};
     ELSE
       OPEN own_rows FOR
-        SELECT tableoid, ctid, created_at FROM {{table}}
-        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}} ORDER BY position;
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
+        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}}
+        ORDER BY coalesce(first_position, position);
     END IF;
     LOOP
       FETCH own_rows INTO own;
       EXIT WHEN NOT FOUND;
       UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
-      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}};
+      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}} RETURNING ctid INTO new_place;
+      -- A user's trigger can skip the update, or take it for a sign of delivery and remove or clear the event.
+      PERFORM FROM {{table}} WHERE tableoid = own.tableoid AND ctid = new_place.ctid {{in_own_partition}} AND {{event}} = own.event;
       IF NOT FOUND THEN
-        RAISE triggered_action_exception; -- A trigger or a rule has skipped the update.
+        RAISE triggered_action_exception;
       END IF;
     END LOOP;
     CLOSE own_rows;
@@ -95,12 +108,10 @@ BEGIN
       EXECUTE format('SET CONSTRAINTS %s.%I IMMEDIATE', own.home, own.conname);
     END LOOP;
   END IF;
-  IF isolation <> 'serializable' THEN
-    PERFORM set_config({{decided}}, own_last::text, true);
-  END IF;
+  PERFORM set_config({{decided}}, int8range(NEW.position, own_last, '[]')::text, true);
   RETURN NULL;
 EXCEPTION WHEN OTHERS OR assert_failure THEN
-  PERFORM set_config({{decided}}, coalesce(last_drawn, 9223372036854775807)::text, true);
+  PERFORM set_config({{decided}}, int8range(NULL, last_drawn, '[]')::text, true);
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
   EXCEPTION WHEN OTHERS THEN
@@ -112,6 +123,7 @@ $template$::text, jsonb_build_object(
     'table', entry.outbox_table::text,
     'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
     'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
+    'event', 'ROW(id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)'::text,
     'known_slots', $name$outbox_home.outbox_slots$name$::text,
     'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
     'slots', quote_literal(ARRAY(

@@ -135,18 +135,42 @@ class CommitOrderIT {
   }
 
   @Test
-  void should_accept_supplied_positions_and_a_role_that_may_only_insert() throws Exception {
-    String insert =
-        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, position) OVERRIDING SYSTEM VALUE"
-            + " VALUES (gen_random_uuid(), 'order', 'a', 'E', '%d', %d)";
+  void should_leave_supplied_positions_and_serve_a_role_that_may_only_insert() throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
-    database.run(write("a", 1), write("a", 2));
-    Sql.run(slow, "SET LOCAL ROLE outbox_inserter");
-    Sql.run(slow, insert.formatted(3, -5), insert.formatted(4, -4));
+    database.run(write("a", 2));
+    Sql.run(
+        slow,
+        "SET ROLE outbox_inserter",
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, position) OVERRIDING SYSTEM VALUE"
+            + " VALUES (gen_random_uuid(), 'order', 'a', 'E', '1', -5)");
+    slow.commit();
+    Sql.run(slow, insert(4));
+    database.run(write("a", 3));
     slow.commit();
 
     assertThat(order("outbox")).isEqualTo("1 2 3 4");
     assertThat(problem()).isEqualTo("null");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
+  void should_keep_the_order_of_a_statement_that_nests_an_append(String level) throws Exception {
+    String begin = "SET TRANSACTION ISOLATION LEVEL " + level;
+    String nested = "WITH outer_row AS (%s RETURNING id) %s FROM outer_row";
+    Sql.run(slow, begin, nested.formatted(insert(2), write("a", 3)));
+    database.run(write("a", 1));
+    slow.commit();
+    Sql.run(slow, begin, nested.formatted(insert(4), write("a", 5)), write("a", 6));
+    slow.commit();
+    Sql.run(slow, begin, nested.formatted(insert(7), write("a", 8)));
+    slow.commit();
+
+    assertThat(order("outbox")).isEqualTo("1 2 3 4 5 6 7 8");
+  }
+
+  private static String insert(int payload) {
+    return "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'order', 'a', 'E', '%d')"
+        .formatted(payload);
   }
 
   @ParameterizedTest
@@ -158,6 +182,10 @@ class CommitOrderIT {
             + "CREATE CONSTRAINT TRIGGER own AFTER UPDATE ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fails()",
         "CREATE FUNCTION skips() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';"
             + "CREATE TRIGGER own BEFORE UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION skips()",
+        "CREATE FUNCTION removes() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM public.outbox WHERE id = NEW.id; RETURN NULL; END';"
+            + "CREATE TRIGGER own AFTER UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION removes()",
+        "CREATE FUNCTION clears() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.payload := ''0''; RETURN NEW; END';"
+            + "CREATE TRIGGER own BEFORE UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION clears()",
         "CREATE PUBLICATION own FOR TABLE outbox (payload)",
         "ALTER SEQUENCE outbox_position_seq RENAME TO renamed"
       })
