@@ -16,6 +16,7 @@
     <!-- These tests mostly wait, and the modules that build beside them use one JVM each. -->
     <test.forks>3</test.forks>
     <other.debezium.version>3.6.1.Final</other.debezium.version>
+    <r2dbc-postgresql.version>1.1.4.RELEASE</r2dbc-postgresql.version>
   </properties>
 
   <dependencies>
@@ -125,6 +126,12 @@
       <groupId>org.jboss.logging</groupId>
       <artifactId>jboss-logging</artifactId>
       <version>3.6.3.Final</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>r2dbc-postgresql</artifactId>
+      <version>${r2dbc-postgresql.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

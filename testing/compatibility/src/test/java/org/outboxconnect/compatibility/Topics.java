@@ -35,6 +35,7 @@ final class Topics implements AutoCloseable {
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Map<UUID, ConsumerRecord<byte[], byte[]>> firstDeliveries = new HashMap<>();
   private final Map<UUID, Set<String>> values = new HashMap<>();
+  private final Set<UUID> repeated = new HashSet<>();
 
   Topics(String bootstrapServers) {
     consumer =
@@ -103,6 +104,12 @@ final class Topics implements AutoCloseable {
                 .isSorted());
   }
 
+  /** Returns those of the events that have arrived more than once. */
+  List<Event> repeated(Collection<Event> events) {
+    poll();
+    return events.stream().filter(event -> repeated.contains(event.id())).toList();
+  }
+
   long offset(Event event) {
     return firstDeliveries.get(event.id()).offset();
   }
@@ -157,7 +164,9 @@ final class Topics implements AutoCloseable {
         Header id = record.headers().lastHeader(idHeader(record.topic()));
         assertThat(id).as("id header of a record in %s", record.topic()).isNotNull();
         UUID eventId = UUID.fromString(text(id.value()));
-        firstDeliveries.putIfAbsent(eventId, record);
+        if (firstDeliveries.putIfAbsent(eventId, record) != null) {
+          repeated.add(eventId);
+        }
         values.computeIfAbsent(eventId, _ -> new HashSet<>()).add(text(record.value()));
       }
     }

@@ -41,18 +41,11 @@ enum SlotFault {
   FAIL_OVER {
     @Override
     void cause(CdcPipeline pipeline) throws SQLException {
-      PostgresServer primary = pipeline.stack().postgres();
-      PostgresServer standby = primary.startStandby();
+      PostgresServer standby = pipeline.stack().postgres().startStandby();
       List<String> connectors = pipeline.texts(SLOTS);
       connectors.forEach(pipeline::stopTasks);
       awaitFurtherEvents(pipeline);
-      primary.stop();
-      standby.stop();
-      Path files = standby.copyFiles(false);
-      primary.restoreFiles(files);
-      primary.start();
-      primary.promote();
-      assertThat(pipeline.texts(SLOTS)).isEmpty();
+      failOver(pipeline, standby);
       connectors.forEach(pipeline.rest()::resume);
     }
   };
@@ -62,6 +55,18 @@ enum SlotFault {
 
   /** Returns when the fault has happened. */
   abstract void cause(CdcPipeline pipeline) throws SQLException;
+
+  /** Lets a standby take over at the primary's address, with all commits and without the slots. */
+  static void failOver(CdcPipeline pipeline, PostgresServer standby) throws SQLException {
+    PostgresServer primary = pipeline.stack().postgres();
+    primary.stop();
+    standby.stop();
+    Path files = standby.copyFiles(false);
+    primary.restoreFiles(files);
+    primary.start();
+    primary.promote();
+    assertThat(pipeline.texts(SLOTS)).isEmpty();
+  }
 
   /**
    * Disconnects each slot's reader, and applies a function to the slot while an event waits in it.

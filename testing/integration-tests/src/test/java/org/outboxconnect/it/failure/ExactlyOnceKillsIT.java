@@ -2,6 +2,8 @@ package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.it.cdc.Orders;
+import org.outboxconnect.it.cdc.OvertakenWriter;
 import org.outboxconnect.it.cdc.Parking;
 import org.outboxconnect.it.cdc.TopicFaults;
 import org.outboxconnect.stack.connect.ConnectWorker;
@@ -68,6 +72,50 @@ class ExactlyOnceKillsIT {
     } finally {
       faults.removeRelays();
     }
+  }
+
+  /** Row locks keep the delivered rows pending, so the next task finds them in the table. */
+  @Test
+  @Tag("extended")
+  void should_repeat_no_moved_row_when_the_task_restarts() throws Exception {
+    PIPELINE.removeRelay();
+    PIPELINE.createSlot();
+    Orders.createTable(PIPELINE);
+    Orders orders = new Orders(PIPELINE);
+    WorkerLog log = new WorkerLog(PIPELINE);
+    try {
+      PIPELINE.create(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json"));
+      PIPELINE.awaitStreaming();
+      PIPELINE.stopConnector();
+      orders.overtake(OvertakenWriter.CLIENT, 50);
+      orders.overtake(OvertakenWriter.APPEND_FUNCTION, 50);
+      assertThat(orders.moves()).isEqualTo(100);
+      try (Connection locker = PIPELINE.superuser();
+          Statement statement = locker.createStatement()) {
+        locker.setAutoCommit(false);
+        statement.execute("SELECT FROM outbox FOR UPDATE");
+        PIPELINE.rest().resume(CdcPipeline.CONNECTOR);
+        orders.awaitPublished();
+        restartTaskDuringMoves(orders, log);
+      }
+      restartTaskDuringMoves(orders, log);
+
+      PIPELINE.awaitSettled();
+      PIPELINE.awaitEmpty("outbox_unsettled");
+      orders.requireCommitOrder();
+    } finally {
+      PIPELINE.removeRelay();
+      PIPELINE.createSlot();
+    }
+  }
+
+  private static void restartTaskDuringMoves(Orders orders, WorkerLog log) throws Exception {
+    long starts = log.count(WorkerLog.TASK_STARTED);
+    orders.overtake(OvertakenWriter.CLIENT, 50);
+    PIPELINE.rest().restartTask(CdcPipeline.CONNECTOR, 0);
+    log.await(WorkerLog.TASK_STARTED, starts + 1);
+    orders.overtake(OvertakenWriter.CLIENT, 50);
+    orders.awaitPublished();
   }
 
   @Test

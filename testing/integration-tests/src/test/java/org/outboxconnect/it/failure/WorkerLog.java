@@ -11,19 +11,19 @@ import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
 
 /** What the workers of a pipeline have logged, over all their starts. */
-final class WorkerLog {
+public final class WorkerLog {
 
   static final String TASK_STARTED = "Source task finished initialization and start";
   static final String TASK_FAILED = "Task threw an uncaught and unrecoverable exception";
 
   private final CdcPipeline pipeline;
 
-  WorkerLog(CdcPipeline pipeline) {
+  public WorkerLog(CdcPipeline pipeline) {
     this.pipeline = pipeline;
   }
 
   /** In how many lines a text occurs. */
-  long count(String text) {
+  public long count(String text) {
     return pipeline.stack().connect().workers().stream()
         .map(ConnectWorker::logFile)
         .mapToLong(log -> count(log, text))
