@@ -187,9 +187,8 @@ final class MemoryPendingStore implements PendingStore {
     return new Events(
         count,
         rows.stream()
-            .map(event -> events.storedRow(table, Wire.columnsOf(event), offset))
-            .<SourceRecord>map(
-                change -> new CdcEvent(change, outbox.plainName(), CdcEvent.Source.TABLE))
+            .<SourceRecord>map(event ->
+                events.storedRow(table, Wire.columnsOf(event), offset, CdcEvent.Source.TABLE))
             .toList());
   }
 

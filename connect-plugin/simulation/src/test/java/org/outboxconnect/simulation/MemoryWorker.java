@@ -162,7 +162,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
             broker,
             schedule,
             ledger,
-            new ChangeInspector(settings),
+            new ChangeInspector(),
             surroundings.link,
             config.requiresExactlyOnce());
     producer.capacity = bufferCapacity;

@@ -398,7 +398,9 @@ abstract class StoreContractTest {
   }
 
   private List<Integer> numbers(List<SourceRecord> records) {
-    ChangeInspector inspector = new ChangeInspector(config().given());
-    return records.stream().map(inspector::eventId).map(Event::numberOf).toList();
+    return records.stream()
+        .map(record -> ChangeInspector.field(record.value(), "after"))
+        .map(row -> Event.numberOf((String) ChangeInspector.field(row, "id")))
+        .toList();
   }
 }

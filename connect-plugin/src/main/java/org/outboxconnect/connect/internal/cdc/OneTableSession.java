@@ -127,7 +127,7 @@ final class OneTableSession implements SlotSession {
       }
       continuity.observe(position).ifPresent(this::report);
       if (!position.isCoveredBy(delivered)) {
-        pass(change, records);
+        pass(events.event(change, ChangeInspector.tableOf((Struct) change.value())), records);
       }
     }
     WalEnd end = awaited;

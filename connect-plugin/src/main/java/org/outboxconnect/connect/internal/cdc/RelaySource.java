@@ -8,9 +8,9 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.config.Remedies;
@@ -23,6 +23,7 @@ import org.outboxconnect.connect.internal.delivery.TopicWatch;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /**
  * Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay}
@@ -38,9 +39,8 @@ final class RelaySource implements EventSource {
 
   private record Running(Delivery delivery, TaskServices services, Relay relay) {}
 
-  final ChangeInspector inspector;
+  final ChangeInspector inspector = new ChangeInspector();
   private final ConnectorModel connector;
-  private final PayloadFormats formats;
   private final Remedies remedies;
   private final boolean parks;
   private final boolean mayReroute;
@@ -49,8 +49,6 @@ final class RelaySource implements EventSource {
 
   RelaySource(CdcConfig config) {
     this.connector = new ConnectorModel(config.given());
-    this.inspector = new ChangeInspector(config.given());
-    this.formats = new PayloadFormats(config.given(), config.sendTimes());
     this.remedies = new Remedies(connector);
     this.parks = connector.parks();
     this.mayReroute = parks && !connector.hasOnlyKnownSmts();
@@ -73,7 +71,7 @@ final class RelaySource implements EventSource {
                         connector.ruleKey("on.violation"),
                         "park needs OutboxInterceptor, which the task's producer has not loaded",
                         "list it in producer.override.interceptor.classes")));
-    return new Parking(new Triage(connector, topics, inspector, formats), delivery, counters);
+    return new Parking(new Triage(connector, topics), delivery, counters);
   }
 
   /** Creates and returns the relay. The relay has not connected to the database yet. */
@@ -98,7 +96,7 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Returns the records to send, each with a header that names its payload's format.
+   * Returns the records to send, and throws if the converter cannot publish a payload.
    *
    * <p>The result contains all given records, except possibly <i>test events</i>, which {@code
    * outboxctl} writes to check delivery. A test event would block all other events if the producer
@@ -109,16 +107,15 @@ final class RelaySource implements EventSource {
       throws InterruptedException {
     List<SourceRecord> admitted = new ArrayList<>(records.size());
     for (SourceRecord record : records) {
-      if (!ChangeInspector.isTestEvent(record) || delivery.admitsTestEvent(record)) {
-        admitted.add(record);
+      if (record instanceof CdcEvent event) {
+        if (event.isTest() && !delivery.admitsTestEvent(event)) {
+          continue;
+        } else if (!event.isCarried()) {
+          throw PayloadMarker.unsupported(
+              "event [%s]".formatted(inspector.eventId(event)), event.format());
+        }
       }
-    }
-    // Add the format headers here only if the connector does not park events. With
-    // on.violation=park, the class Triage has already added them. Triage decides whether an event
-    // is sent or stored in outbox_held. To do so, it validates the event with the rules of the SMT
-    // OutboxGuard, and those rules depend on the format headers.
-    if (!parks) {
-      admitted.forEach(formats::note);
+      admitted.add(record);
     }
     return admitted;
   }

@@ -1,72 +1,148 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
+import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.connect.internal.cdc.change.ChangeInspector.field;
+import static org.outboxconnect.connect.internal.delivery.gate.EventInspector.sizeOf;
+
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.TopicNaming;
+import org.outboxconnect.records.internal.header.CloudEvents;
+import org.outboxconnect.records.internal.header.Envelopes;
+import org.outboxconnect.records.internal.header.HeaderSet;
+import org.outboxconnect.records.internal.header.SendTimes;
+import org.outboxconnect.smt.internal.plugin.PayloadMarker;
+import org.outboxconnect.smt.internal.row.CapturedRow;
 
 /**
- * The record of a row that was inserted into an outbox. Its value is a change event in Debezium's
- * format, as the SMTs expect it. The columns that the relay itself needs are read once, before any
- * SMT can change them. No SMT has validated the row yet, so a column can be missing.
+ * The record of an outbox's row, whether it comes from the slot, the table or the held events. Its
+ * value is a change event in Debezium's format, as the SMTs expect it. What the relay itself needs
+ * is computed once, before any SMT can change the row. No SMT has validated the row yet, so a
+ * column can be missing or malformed.
  */
 public final class CdcEvent extends SourceRecord {
 
   /** Where the relay has read the row. */
   public enum Source {
     SLOT,
-    TABLE
+    TABLE,
+    HELD
   }
 
   private final Source source;
   private final String outbox;
-  private final @Nullable Object id;
-  private final @Nullable Object aggregateType;
-  private final @Nullable Object aggregateId;
+  private final @Nullable CapturedRow row;
   private final @Nullable RowKey rowKey;
   private final boolean isTransient;
+  private final PayloadFormat format;
+  private final boolean isCarried;
+  private final String destination;
 
-  /** The topic to which the SMTs route the event, once {@link ChangeInspector} has computed it. */
-  volatile @Nullable String destination;
+  final @Nullable Object id;
+  final @Nullable Object aggregateType;
+  private final @Nullable Object aggregateId;
+
+  /** The column from which the record gets its key, unless it has an {@link #original}. */
+  final @Nullable Object keyColumn;
+
+  /** The estimated bytes of the key, payload and headers. */
+  final long size;
 
   /**
-   * @param insert the change event of an insert
-   * @param outbox the row's table, as {@code schema.table}
+   * What the payload's envelope says about a record from {@code OutboxProducer}. The rest of the
+   * envelope is not kept, because it is a second copy of the payload.
    */
-  public CdcEvent(SourceRecord insert, String outbox, Source source) {
+  final Envelope.@Nullable Original original;
+
+  /** When the timestamp of the {@link #original} expires; see {@link SendTimes}. */
+  final long expiry;
+
+  CdcEvent(SourceRecord change, String outbox, Source source, EventSettings settings) {
     super(
-        insert.sourcePartition(),
-        insert.sourceOffset(),
-        insert.topic(),
-        insert.kafkaPartition(),
-        insert.keySchema(),
-        insert.key(),
-        insert.valueSchema(),
-        insert.value(),
-        insert.timestamp(),
-        insert.headers());
-    Object row = ChangeInspector.field(insert.value(), "after");
+        change.sourcePartition(),
+        change.sourceOffset(),
+        change.topic(),
+        change.kafkaPartition(),
+        change.keySchema(),
+        change.key(),
+        change.valueSchema(),
+        change.value(),
+        change.timestamp(),
+        change.headers());
+    Object columns = field(change.value(), "after");
     this.source = source;
     this.outbox = outbox;
-    this.id = ChangeInspector.field(row, "id");
-    this.aggregateType = ChangeInspector.field(row, "aggregate_type");
-    this.aggregateId = ChangeInspector.field(row, "aggregate_id");
-    this.isTransient = Boolean.TRUE.equals(ChangeInspector.field(row, "transient"));
+    this.row = settings.tables.insertedBy(change).orElse(null);
+    this.id = field(columns, "id");
+    this.aggregateType = field(columns, "aggregate_type");
+    this.aggregateId = field(columns, "aggregate_id");
+    this.keyColumn = field(columns, settings.keyColumn);
+    this.isTransient = Boolean.TRUE.equals(field(columns, "transient"));
     this.rowKey =
-        ChangeInspector.field(row, "position") instanceof Long position && isUuid(row)
-            ? new RowKey(outbox, position, String.valueOf(id))
+        source != Source.HELD
+                && id instanceof String uuid
+                && field(columns, "position") instanceof Long position
+                && hasUuid((Struct) requireNonNull(columns))
+            ? new RowKey(outbox, position, uuid)
             : null;
+
+    Object payload = field(columns, "payload");
+    String headers = field(columns, "headers") instanceof String text ? text : null;
+    this.format = HeaderSet.formatOf(headers);
+    this.isCarried = format == PayloadFormat.JSON || settings.carriesBytes;
+    Envelope envelope =
+        isCarried && payload instanceof String text ? Envelopes.read(format, text) : null;
+    this.original = envelope == null ? null : envelope.original();
+    this.expiry = settings.sendTimes.expiry(original, headers);
+    this.destination =
+        envelope == null ? settings.topicOf(columns, change.topic()) : envelope.topic();
+    this.size =
+        (envelope == null ? format.valueBytes(sizeOf(payload)) : envelope.size())
+            + sizeOf(aggregateId)
+            + sizeOf(field(columns, "event_type"))
+            + sizeOf(headers);
+    if (isCarried) {
+      addNotes(settings.cloudEventsSource);
+    }
   }
 
-  private static boolean isUuid(@Nullable Object row) {
-    return row instanceof Struct columns
-        && columns.schema().field("id") != null
-        && "io.debezium.data.Uuid".equals(columns.schema().field("id").schema().name())
-        && columns.get("id") != null;
+  private static boolean hasUuid(Struct columns) {
+    return "io.debezium.data.Uuid".equals(columns.schema().field("id").schema().name());
+  }
+
+  /**
+   * Adds the internal headers that the SMTs need. {@code OutboxGuard} needs the CloudEvents source
+   * to measure the headers of {@code OutboxHeaders}, whose settings it cannot see.
+   */
+  private void addNotes(String cloudEventsSource) {
+    PayloadMarker.addTo(headers(), format);
+    if (expiry != SendTimes.NEVER) {
+      headers().addString(SendTimes.EXPIRY_NOTE, Long.toString(expiry));
+    }
+    if (!cloudEventsSource.isEmpty()) {
+      headers().addString(CloudEvents.SOURCE, cloudEventsSource);
+    }
   }
 
   /** Returns the key of a record's row, or null if the record has none. */
   public static @Nullable RowKey rowKeyOf(SourceRecord record) {
     return record instanceof CdcEvent event ? event.rowKey : null;
+  }
+
+  /**
+   * Returns the record as an event that has a {@link #row}. The result is null for a heartbeat, an
+   * update, or a change that lacks the aggregate's columns.
+   */
+  public static @Nullable CdcEvent insertOf(SourceRecord record) {
+    return record instanceof CdcEvent event && event.row != null ? event : null;
+  }
+
+  /** The inserted row, of an event that {@link #insertOf} returns. */
+  public CapturedRow row() {
+    return requireNonNull(row);
   }
 
   public Source source() {
@@ -78,21 +154,14 @@ public final class CdcEvent extends SourceRecord {
     return outbox;
   }
 
-  @Nullable Object id() {
-    return id;
-  }
-
-  @Nullable Object aggregateType() {
-    return aggregateType;
-  }
-
   public String aggregateId() {
     return String.valueOf(aggregateId);
   }
 
   /**
-   * Identifies the row. It is null if the publication leaves out the column {@code position}. The
-   * relay then does not settle the row, because it could mistake a later row for it.
+   * Identifies the row. It is null for a held event, which no longer depends on its row. It is also
+   * null if the publication leaves out the column {@code position}. The relay then does not settle
+   * the row, because it could mistake a later row for it.
    */
   public @Nullable RowKey rowKey() {
     return rowKey;
@@ -101,5 +170,27 @@ public final class CdcEvent extends SourceRecord {
   /** Whether the row stays until the relay deletes it. Such a row is delivered if it is gone. */
   public boolean isTransient() {
     return isTransient;
+  }
+
+  /** The topic to which the SMTs are expected to route the event. */
+  public String destination() {
+    return destination;
+  }
+
+  public PayloadFormat format() {
+    return format;
+  }
+
+  /**
+   * Whether the connector can publish the payload. A binary payload or a tombstone is stored as
+   * text, which any converter except {@code OutboxConverter} would publish instead of the value.
+   */
+  public boolean isCarried() {
+    return isCarried;
+  }
+
+  /** Whether {@code outboxctl} has written the event to check delivery. */
+  public boolean isTest() {
+    return TopicNaming.TEST_TYPE.equals(aggregateType);
   }
 }

@@ -13,8 +13,9 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for events that Debezium has not read. Such an event
- * comes from the direct reader, which decodes the WAL without Debezium, or from a table.
+ * Creates each {@link CdcEvent}, and the change event in Debezium's format if Debezium has not read
+ * the row. Such a row comes from the direct reader, which decodes the WAL without Debezium, or from
+ * a table.
  *
  * <p>The change events contain only the fields that the SMTs read. That is enough for the SMTs to
  * produce the same bytes as from Debezium's own change events.
@@ -53,18 +54,25 @@ public final class ChangeEvents {
    * whose key is the {@code Schema} instance.
    */
   public record Table(
-      String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
+      String schema,
+      String name,
+      String outbox,
+      List<ColumnType> types,
+      String topic,
+      Schema envelope) {}
 
   private final Map<String, String> partition;
   private final String topicPrefix;
   private final String heartbeatTopic;
   private final String database;
+  private final EventSettings settings;
 
   public ChangeEvents(CdcConfig config) {
     this.partition = config.sourcePartition();
     this.topicPrefix = config.topicPrefix();
     this.heartbeatTopic = config.heartbeatTopic();
     this.database = config.database();
+    this.settings = new EventSettings(config);
   }
 
   /**
@@ -96,7 +104,7 @@ public final class ChangeEvents {
             .field("op", Schema.STRING_SCHEMA)
             .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
             .build();
-    return new Table(schema, name, types, topic, envelope);
+    return new Table(schema, name, schema + "." + name, types, topic, envelope);
   }
 
   /** Creates the change event of an inserted row that was read from the slot. */
@@ -104,13 +112,19 @@ public final class ChangeEvents {
     return row(table, values, streamed(table.schema, table.name, position), position);
   }
 
+  /** Returns the event of a change that the slot has streamed from this outbox. */
+  public CdcEvent event(SourceRecord change, String outbox) {
+    return new CdcEvent(change, outbox, CdcEvent.Source.SLOT, settings);
+  }
+
   /**
-   * Creates the change event of a row that was read from its table. The row has no position in the
-   * slot's stream, so its record gets the position of the previous record as its offset.
+   * Creates the event of a row that was read from its table or from the held events. The row has no
+   * position in the slot's stream, so its offset is the position of the previous record.
    */
-  public SourceRecord storedRow(Table table, @Nullable Object[] values, Position previous) {
-    return row(
-        table, values, source(table.schema, table.name, System.currentTimeMillis()), previous);
+  public CdcEvent storedRow(
+      Table table, @Nullable Object[] values, Position previous, CdcEvent.Source from) {
+    Struct source = source(table.schema, table.name, System.currentTimeMillis());
+    return new CdcEvent(row(table, values, source, previous), table.outbox, from, settings);
   }
 
   @SuppressWarnings(

@@ -15,8 +15,8 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.json.JsonConverter;
-import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
@@ -72,12 +72,12 @@ final class HeldColumns {
   }
 
   /**
-   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. A record's
-   * offset is normally its position in the slot's stream. The rebuilt event is not read from the
-   * slot, so it has no such position. Its offset is therefore {@code previous}, the position of the
-   * previous record.
+   * Rebuilds an event from the columns that are stored in {@code outbox_held}. A record's offset is
+   * normally its position in the slot's stream. The rebuilt event is not read from the slot, so it
+   * has no such position. Its offset is therefore {@code previous}, the position of the previous
+   * record.
    */
-  SourceRecord change(String schema, String table, HeldStore.Columns row, Position previous)
+  CdcEvent event(String schema, String table, HeldStore.Columns row, Position previous)
       throws SQLException {
     @Nullable Object[] values = new Object[row.names().size()];
     List<Schema> others = new ArrayList<>();
@@ -95,7 +95,8 @@ final class HeldColumns {
     return events.storedRow(
         table(new Definition(schema, table, new Layout(row.names(), row.types()), others)),
         values,
-        previous);
+        previous,
+        CdcEvent.Source.HELD);
   }
 
   private ChangeEvents.Table table(Definition definition) throws SQLException {

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -115,12 +116,12 @@ final class HeldTables {
    * Finds out which aggregates of the given events already have held events. Returns a map from the
    * hash of each such aggregate to the table that contains its held events.
    */
-  Map<Long, HeldTable> heldAmong(List<Triage.@Nullable Event> events) throws SQLException {
+  Map<Long, HeldTable> heldAmong(List<@Nullable CdcEvent> events) throws SQLException {
     Map<Long, HeldTable> held = new HashMap<>();
     for (Release release : byInstallation.values()) {
       if (!release.table.isEmpty()) {
         LongStream aggregates =
-            events.stream().mapToLong(event -> event == null ? 0 : event.aggregateHash());
+            events.stream().mapToLong(event -> event == null ? 0 : Triage.aggregateHash(event));
         release
             .table
             .heldAmong(aggregates)
@@ -139,7 +140,7 @@ final class HeldTables {
    * {@code heldAmong} would run too late to find it as held. The relay could then publish the
    * discarded event.
    */
-  Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
+  Map<UUID, List<HeldStore.Discard>> discardsOf(List<@Nullable CdcEvent> events)
       throws SQLException {
     List<HeldTable> used =
         all().stream()
@@ -151,8 +152,8 @@ final class HeldTables {
     }
     List<UUID> ids =
         events.stream()
-            .filter(event -> event != null && !event.isFromTable())
-            .map(event -> UUID.fromString(requireNonNull(event).id()))
+            .filter(event -> event != null && event.source() != CdcEvent.Source.TABLE)
+            .map(event -> UUID.fromString(Triage.idOf(requireNonNull(event))))
             .toList();
     List<HeldStore.Discard> discards = new ArrayList<>();
     for (HeldTable table : ids.isEmpty() ? List.<HeldTable>of() : used) {

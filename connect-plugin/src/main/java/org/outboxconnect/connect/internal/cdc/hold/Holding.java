@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -219,7 +220,6 @@ public final class Holding {
       throws SQLException, InterruptedException {
     long start = ticker.nanos();
     List<SourceRecord> records = source.next(findings.installationOfOutbox().keySet());
-    records.forEach(parking.triage::note);
     List<SourceRecord> sendable = sort(records);
     long end = ticker.nanos();
     isPageDue = true;
@@ -290,11 +290,11 @@ public final class Holding {
    * the slot, the slot delivers it again in the next session.
    */
   public void park(SourceRecord record, Culprit culprit) throws SQLException {
-    Triage.Event event = parking.triage.eventOf(record);
+    CdcEvent event = CdcEvent.insertOf(record);
     if (event == null) {
       return;
     }
-    parking.report(event.id(), parking.triage.topicOf(event), culprit.hold());
+    parking.report(Triage.idOf(event), event.destination(), culprit.hold());
     boolean wasReleased =
         state instanceof Releasing releasing && releasing.release.park(record, culprit);
     if (!wasReleased) {

@@ -1,7 +1,5 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -9,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
@@ -181,15 +180,13 @@ final class Release {
     if (stored.isEvent()) {
       String id = "unknown";
       try {
-        SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
-        parking.triage.note(change);
-        Triage.Event event = requireNonNull(parking.triage.eventOf(change));
-        id = event.id();
-        topic = parking.triage.topicOf(event);
+        CdcEvent event = columns.event(row.schema(), row.table(), stored, offset);
+        id = Triage.idOf(event);
+        topic = event.destination();
         if (!(decide(event, row) instanceof Decision.Hold again)) {
           return defers(event)
               ? Optional.empty()
-              : Optional.of(new Sent(row.sequence(), change, topic));
+              : Optional.of(new Sent(row.sequence(), event, topic));
         }
         hold = again;
       } catch (RuntimeException e) {
@@ -220,8 +217,8 @@ final class Release {
    * sent first. If those events are delivered and this event then fails again, the fault is known
    * to lie in the event itself.
    */
-  private boolean defers(Triage.Event event) {
-    boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
+  private boolean defers(CdcEvent event) {
+    boolean defers = isFirstPass && parking.delivery.isPremature(event);
     hasDeferred |= defers;
     return defers;
   }
@@ -239,7 +236,7 @@ final class Release {
    * <p>So if an aggregate has a parked event such as B, this method does not make the aggregate's
    * events wait with the rest of the topic.
    */
-  private Decision decide(Triage.Event event, HeldStore.Row row) {
+  private Decision decide(CdcEvent event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
         ? parking.triage.decideDespiteHeldTopic(event)
         : parking.triage.decide(event);

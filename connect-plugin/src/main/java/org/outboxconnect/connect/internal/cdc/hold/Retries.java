@@ -1,13 +1,11 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.relay.internal.engine.ParkedRetries;
@@ -101,11 +99,9 @@ final class Retries {
       return Optional.empty();
     }
     try {
-      SourceRecord change = columns.change(row.schema(), row.table(), stored, offset);
-      parking.triage.note(change);
-      Triage.Event event = requireNonNull(parking.triage.eventOf(change));
+      CdcEvent event = columns.event(row.schema(), row.table(), stored, offset);
       return parking.triage.decideDespiteHeldTopic(event) instanceof Decision.Send
-          ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
+          ? Optional.of(new Release.Sent(sequence, event, event.destination()))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {
       // The event stays parked. The cause is reported when an operator retries the event.

@@ -64,8 +64,8 @@ final class Sorter {
    *     only then does it begin to send held events
    */
   Sorted sort(List<SourceRecord> records, boolean isPassAhead) throws SQLException {
-    List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
-    records.forEach(record -> events.add(triage.eventOf(record)));
+    List<@Nullable CdcEvent> events = new ArrayList<>(records.size());
+    records.forEach(record -> events.add(CdcEvent.insertOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
     // Look for discarded events only until the session has caught up. An operator can discard only
     // a held event, so a discarded event in this batch must be one that an earlier session has read
@@ -75,7 +75,7 @@ final class Sorter {
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
     List<SourceRecord> sendable = new ArrayList<>(records.size());
     for (int i = 0; i < records.size(); i++) {
-      Triage.Event event = events.get(i);
+      CdcEvent event = events.get(i);
       // Omit a discarded event here only if its aggregate has no held events. The reason is that an
       // operator can also correct a held event. The original version then counts as discarded, so
       // that it is never published, while the corrected version stays in the table. When the slot
@@ -85,8 +85,8 @@ final class Sorter {
       // the corrected version if there is one, and otherwise omits the event.
       if (event != null
           && isDiscarded(event, discards)
-          && !heldAggregates.containsKey(event.aggregateHash())) {
-        parking.reportOmitted(event.id());
+          && !heldAggregates.containsKey(Triage.aggregateHash(event))) {
+        parking.reportOmitted(Triage.idOf(event));
       } else if (event != null
           && decide(event, heldAggregates, isPassAhead) instanceof Decision.Hold hold) {
         HeldStore.NewRow row = rowOf(event, hold);
@@ -102,19 +102,18 @@ final class Sorter {
     return new Sorted(sendable, !rows.isEmpty());
   }
 
-  private static boolean isDiscarded(
-      Triage.Event event, Map<UUID, List<HeldStore.Discard>> discards) {
+  private static boolean isDiscarded(CdcEvent event, Map<UUID, List<HeldStore.Discard>> discards) {
     return !discards.isEmpty()
-        && !event.isFromTable()
-        && discards.getOrDefault(UUID.fromString(event.id()), List.of()).stream()
-            .anyMatch(discard -> discard.covers(event.position().lsn(), event.table()));
+        && event.source() != CdcEvent.Source.TABLE
+        && discards.getOrDefault(UUID.fromString(Triage.idOf(event)), List.of()).stream()
+            .anyMatch(discard -> discard.covers(Position.of(event).lsn(), event.outbox()));
   }
 
   private Decision decide(
-      Triage.Event event, Map<Long, HeldTable> heldAggregates, boolean isPassAhead) {
-    if (!heldAggregates.isEmpty() && heldAggregates.containsKey(event.aggregateHash())) {
+      CdcEvent event, Map<Long, HeldTable> heldAggregates, boolean isPassAhead) {
+    if (!heldAggregates.isEmpty() && heldAggregates.containsKey(Triage.aggregateHash(event))) {
       return Decision.QUEUE;
-    } else if (isPassAhead && parking.delivery.isPremature(event.record())) {
+    } else if (isPassAhead && parking.delivery.isPremature(event)) {
       return Decision.QUEUE;
     }
     return triage.decide(event);
@@ -135,27 +134,28 @@ final class Sorter {
    * table of held events. This method therefore adds the event to that table before it marks the
    * event as parked.
    */
-  void park(Triage.Event event, Culprit culprit) throws SQLException {
+  void park(CdcEvent event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
     HeldTable table = tables.tableFor(row);
     culprit.recordIn(table.store, table.append(List.of(row)), row.topic());
   }
 
-  private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {
+  private HeldStore.NewRow rowOf(CdcEvent event, Decision.Hold hold) {
     // Store no position for a row from the table, because the position in its record is only a
     // copy of the previous record's position.
-    RowKey key = CdcEvent.rowKeyOf(event.record());
-    Position position = event.isFromTable() ? Position.NONE : event.position();
+    RowKey key = event.rowKey();
+    Position position =
+        event.source() == CdcEvent.Source.TABLE ? Position.NONE : Position.of(event);
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
     return new HeldStore.NewRow(
-        event.id(),
-        event.table(),
+        Triage.idOf(event),
+        event.outbox(),
         position.lsn(),
         key == null ? null : key.position(),
         commitMicros,
-        event.aggregateHash(),
-        triage.topicOf(event),
+        Triage.aggregateHash(event),
+        event.destination(),
         hold.reason(),
-        columns.of(((Struct) event.record().value()).getStruct("after")));
+        columns.of(((Struct) event.value()).getStruct("after")));
   }
 }

@@ -96,7 +96,7 @@ public final class TableThenSlot implements Records {
     this.slot = slot;
     this.pass = new TablePass(baselines, store, unsettled, ticker);
     this.unsettled = unsettled;
-    this.inspector = new ChangeInspector(config.given());
+    this.inspector = new ChangeInspector();
     this.sweepInterval = config.heartbeatInterval();
     this.ticker = ticker;
     this.backlogBatch = config.batchRecords() / 4;

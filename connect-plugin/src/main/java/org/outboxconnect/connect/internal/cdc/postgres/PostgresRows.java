@@ -79,13 +79,11 @@ final class PostgresRows {
   /** Converts the rows of one result, and examines its columns only once. */
   private final class EventMapper implements RowMapper<Stored> {
     private final OutboxName outbox;
-    private final String name;
     private final Position offset;
     private ChangeEvents.@Nullable Table known;
 
     EventMapper(OutboxName outbox, Position offset) {
       this.outbox = outbox;
-      this.name = outbox.plainName();
       this.offset = offset;
     }
 
@@ -105,9 +103,7 @@ final class PostgresRows {
         values[position] = values[first];
         values[first] = null;
       }
-      return new Stored(
-          new CdcEvent(events.storedRow(table, values, offset), name, CdcEvent.Source.TABLE),
-          current);
+      return new Stored(events.storedRow(table, values, offset, CdcEvent.Source.TABLE), current);
     }
   }
 

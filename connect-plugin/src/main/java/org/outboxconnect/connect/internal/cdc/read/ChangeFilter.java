@@ -58,9 +58,11 @@ final class ChangeFilter {
   private record Verdict(Kind kind, Schema envelope, String table, long copyIn) {}
 
   private final Catalog catalog;
+  private final ChangeEvents events;
   private final IdentityHashMap<Schema, Verdict> verdicts = new IdentityHashMap<>();
 
-  ChangeFilter(Catalog catalog) {
+  ChangeFilter(Catalog catalog, ChangeEvents events) {
+    this.events = events;
     this.catalog = catalog;
   }
 
@@ -120,6 +122,6 @@ final class ChangeFilter {
         verdict.envelope == change.valueSchema()
             ? change
             : ChangeEvents.withEnvelope(change, verdict.envelope);
-    return new CdcEvent(insert, verdict.table, CdcEvent.Source.SLOT);
+    return events.event(insert, verdict.table);
   }
 }

@@ -59,7 +59,7 @@ public final class FilteredStream {
     this.slot = store.slot();
     this.events = new ChangeEvents(config);
     this.stream = stream;
-    this.filter = new ChangeFilter(store.catalog());
+    this.filter = new ChangeFilter(store.catalog(), events);
     this.origin = origin;
     this.withBaseline =
         baselines.stream().map(each -> each.outbox().plainName()).collect(Collectors.toSet());

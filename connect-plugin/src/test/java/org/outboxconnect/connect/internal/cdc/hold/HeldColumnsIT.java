@@ -72,7 +72,7 @@ class HeldColumnsIT {
       HeldStore.Row stored = table.page(0).get(0);
       return ((Struct)
               columns
-                  .change(stored.schema(), stored.table(), stored.columns(), Position.NONE)
+                  .event(stored.schema(), stored.table(), stored.columns(), Position.NONE)
                   .value())
           .getStruct("after");
     }
