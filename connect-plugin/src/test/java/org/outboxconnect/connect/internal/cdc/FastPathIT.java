@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
+import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import javax.management.JMException;
@@ -19,6 +20,10 @@ import org.outboxconnect.stack.process.Wait;
 /** All other tests of the CDC task run on the fast path. */
 @Tag("extended")
 class FastPathIT {
+
+  private static final long MESSAGE_BYTES = 150_000_000;
+  static final String LARGE_MESSAGE =
+      "SELECT pg_logical_emit_message(true, 'other', repeat('x', %d))".formatted(MESSAGE_BYTES);
 
   @AutoClose private final CdcDatabase database;
 
@@ -61,6 +66,28 @@ class FastPathIT {
           .isBetween(1L, 19L);
       assertThat(task.await(25)).hasSize(25);
     }
+  }
+
+  @Test
+  void should_not_receive_a_large_logical_decoding_message() throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
+      database.run(LARGE_MESSAGE);
+      database.write("outbox_write", 1, 1);
+
+      assertThat(task.await(1)).containsExactly(1);
+      assertNoLargeMessageWasRead();
+    }
+  }
+
+  /** Debezium's streaming thread allocates a buffer for each message that it receives. */
+  static void assertNoLargeMessageWasRead() {
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    assertThat(Thread.getAllStackTraces().keySet())
+        .filteredOn(thread -> thread.getName().endsWith("change-event-source-coordinator"))
+        .extracting(thread -> threads.getThreadAllocatedBytes(thread.threadId()))
+        .isNotEmpty()
+        .allSatisfy(bytes -> assertThat(bytes).isBetween(1L, MESSAGE_BYTES));
   }
 
   private Object metric(String name) {

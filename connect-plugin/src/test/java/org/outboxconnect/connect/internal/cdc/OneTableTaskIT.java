@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.OneTableOutboxSource;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
@@ -73,6 +74,22 @@ class OneTableTaskIT {
                 """))
         .as("the messages that another connector gets")
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"true", "false"})
+  void should_advance_past_a_large_message_without_receiving_it(String fastPath) throws Exception {
+    install(new CdcDatabase());
+
+    try (DrivenCdcTask task = new DrivenCdcTask(settings("fast.path.enabled", fastPath))) {
+      database.run(FastPathIT.LARGE_MESSAGE);
+      passOtherWal(task);
+      database.run(INSERT.formatted(1, 1));
+
+      assertThat(task.await(1)).containsExactly(1);
+      assertThat(task.count("possible-gaps-total")).isZero();
+      FastPathIT.assertNoLargeMessageWasRead();
+    }
   }
 
   @Test

@@ -52,7 +52,7 @@ public final class DebeziumStream implements ChangeStream {
 
   private final UnrelatedTables unrelated;
 
-  /** Only the one-table setup needs it, because the full installation has a heartbeat table. */
+  /** Null on the plain path of the full installation, where Debezium may not see our classes. */
   private final @Nullable ReplicationTap tap;
 
   private Position.Origin origin;
@@ -138,7 +138,9 @@ public final class DebeziumStream implements ChangeStream {
                   ? FastPath.task(config, settings)
                   : (SourceTask) connector().taskClass().getConstructor().newInstance(),
               unrelated,
-              config.isOneTable() ? new ReplicationTap(settings) : null,
+              fast || config.isOneTable()
+                  ? new ReplicationTap(settings, config.isOneTable())
+                  : null,
               origin,
               config.sourcePartition());
     } catch (ReflectiveOperationException e) {
@@ -233,7 +235,7 @@ public final class DebeziumStream implements ChangeStream {
 
   @Override
   public void confirm(Position position) throws SQLException, InterruptedException {
-    if (tap != null) {
+    if (tap != null && tap.watches()) {
       tap.confirm(position.commitLsn());
     } else {
       confirmed = position;

@@ -19,8 +19,9 @@ import org.postgresql.replication.fluent.ChainedStreamBuilder;
 import org.postgresql.replication.fluent.logical.ChainedLogicalStreamBuilder;
 
 /**
- * Watches the JDBC driver's replication stream that one instance of Debezium's task reads, and
- * confirms positions on it.
+ * Keeps one instance of Debezium's task from asking for logical decoding messages, which any role
+ * can make larger than the heap. In the one-table setup, it also watches the JDBC driver's
+ * replication stream, and confirms positions on it.
  *
  * <p>While the outbox is idle, the server's keepalive messages say how far it has decoded the WAL.
  * That lets the slot advance without any write. Debezium neither passes those messages on, nor
@@ -49,12 +50,18 @@ final class ReplicationTap implements AutoCloseable {
   private static final Map<String, ReplicationTap> BY_ID = new ConcurrentHashMap<>();
 
   private final String id = UUID.randomUUID().toString();
+  private final boolean watches;
   private volatile @Nullable PGReplicationStream stream;
   private volatile long completeLsn;
   private boolean isInTransaction;
 
-  /** Changes Debezium's settings so that its stream reports to the new instance. */
-  ReplicationTap(Map<String, String> settings) {
+  /**
+   * Changes Debezium's settings so that its connection passes through the new instance.
+   *
+   * @param watches whether to watch the stream, which costs a reflective call for each read
+   */
+  ReplicationTap(Map<String, String> settings, boolean watches) {
+    this.watches = watches;
     String original = settings.put(CdcConfig.CONNECTION_FACTORY, TappedConnections.class.getName());
     if (original != null) {
       settings.put("driver." + ORIGINAL_FACTORY, original);
@@ -80,6 +87,9 @@ final class ReplicationTap implements AutoCloseable {
         type.getClassLoader(),
         new Class<?>[] {type},
         (proxy, method, arguments) -> {
+          if (method.getName().equals("withSlotOption") && "messages".equals(arguments[0])) {
+            return proxy;
+          }
           Object result;
           try {
             result = method.invoke(target, arguments);
@@ -96,6 +106,9 @@ final class ReplicationTap implements AutoCloseable {
   }
 
   private @Nullable Object wrapIfOnPath(@Nullable Object result) {
+    if (result instanceof PGReplicationStream && !watches) {
+      return result;
+    }
     for (Class<?> type : PATH) {
       if (result != null && type.isInstance(result)) {
         return wrap(result, type);
@@ -124,10 +137,15 @@ final class ReplicationTap implements AutoCloseable {
 
   /**
    * Returns an LSN such that Debezium has queued exactly the changes that were committed before it.
-   * Returns 0 while Debezium is reading the changes of a transaction.
+   * Returns 0 while Debezium is reading the changes of a transaction, or if the stream is not
+   * watched.
    */
   long completeLsn() {
     return completeLsn;
+  }
+
+  boolean watches() {
+    return watches;
   }
 
   /** Lets the slot advance to this LSN. Any thread may call it. */
