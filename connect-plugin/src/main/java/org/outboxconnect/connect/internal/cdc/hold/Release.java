@@ -46,7 +46,7 @@ final class Release {
   /** Keeps a malformed logical decoding message parked. Only an earlier release has stored one. */
   private static final Decision.Hold MALFORMED_MESSAGE = Decision.park("message", "");
 
-  record Sent(long sequence, SourceRecord record, String topic) {}
+  record Sent(long sequence, CdcEvent record) {}
 
   final HeldTable table;
   private final HeldColumns columns;
@@ -120,7 +120,7 @@ final class Release {
     if (sent.isEmpty()) {
       endPassIfAtLastPage();
     }
-    return sent.stream().map(Sent::record).toList();
+    return sent.stream().<SourceRecord>map(Sent::record).toList();
   }
 
   /**
@@ -155,7 +155,7 @@ final class Release {
   List<SourceRecord> nextRetry(Position offset) throws SQLException {
     inFlight = retries.next(offset).stream().toList();
     isRetry = !inFlight.isEmpty();
-    return inFlight.stream().map(Sent::record).toList();
+    return inFlight.stream().<SourceRecord>map(Sent::record).toList();
   }
 
   @SuppressWarnings(
@@ -184,9 +184,7 @@ final class Release {
         id = Triage.idOf(event);
         topic = event.destination();
         if (!(decide(event, row) instanceof Decision.Hold again)) {
-          return defers(event)
-              ? Optional.empty()
-              : Optional.of(new Sent(row.sequence(), event, topic));
+          return defers(event) ? Optional.empty() : Optional.of(new Sent(row.sequence(), event));
         }
         hold = again;
       } catch (RuntimeException e) {
@@ -291,7 +289,7 @@ final class Release {
   boolean park(SourceRecord record, Culprit culprit) throws SQLException {
     for (Sent sent : inFlight) {
       if (sent.record == record) {
-        culprit.recordIn(table.store, sent.sequence, sent.topic);
+        culprit.recordIn(table.store, sent.sequence, sent.record.destination());
         return true;
       }
     }
