@@ -81,7 +81,7 @@ class DirectReaderIT {
               database.settings(
                   "transforms.outbox.table.fields.additional.placement", "amount:header"))) {
         assertThatThrownBy(() -> task.await(1))
-            .hasMessageContainingAll("[amount]", "reader=debezium");
+            .hasMessageContainingAll("[amount]", "remove the column from this key");
       }
     }
   }

@@ -11,6 +11,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
 
 /**
  * Creates each {@link CdcEvent}, and the change event in Debezium's format if Debezium has not read
@@ -65,6 +66,7 @@ public final class ChangeEvents {
   private final String topicPrefix;
   private final String heartbeatTopic;
   private final String database;
+  private final CdcConfig config;
   private final EventSettings settings;
 
   public ChangeEvents(CdcConfig config) {
@@ -72,6 +74,7 @@ public final class ChangeEvents {
     this.topicPrefix = config.topicPrefix();
     this.heartbeatTopic = config.heartbeatTopic();
     this.database = config.database();
+    this.config = config;
     this.settings = new EventSettings(config);
   }
 
@@ -79,9 +82,14 @@ public final class ChangeEvents {
    * Creates the {@link Table} for a database table with these columns.
    *
    * @param types the column types, in the order of a row's values
+   * @throws Problem.Blocked if an outbox's records would differ from those that Debezium produces
    */
   public Table table(
       String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
+    List<Problem> problems = RoutedColumns.problems(config, schema + "." + name, types);
+    if (types.containsKey("aggregate_type") && !problems.isEmpty()) {
+      throw new Problem.Blocked(problems.get(0));
+    }
     Map<String, Schema> schemas = new LinkedHashMap<>();
     types.forEach((column, type) ->
         schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));

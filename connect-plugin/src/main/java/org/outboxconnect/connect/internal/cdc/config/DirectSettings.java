@@ -1,12 +1,9 @@
 package org.outboxconnect.connect.internal.cdc.config;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.outboxconnect.contract.internal.connector.Plugin;
 
 /**
  * Finds the settings that are rejected with the direct reader, which decodes the WAL without
@@ -45,13 +42,6 @@ public final class DirectSettings {
   private static final Set<String> OFF =
       Set.of("extended.headers.enabled", "provide.transaction.metadata");
 
-  private static final List<String> COLUMN_KEYS =
-      List.of(
-          "table.fields.additional.placement",
-          "table.field.event.timestamp",
-          "table.field.event.key",
-          "table.field.event.payload");
-
   private DirectSettings() {}
 
   /**
@@ -66,22 +56,5 @@ public final class DirectSettings {
         .sorted()
         .map(key -> new Problem(key, "only Debezium's reader honours it", REMEDY))
         .toList();
-  }
-
-  /**
-   * Returns the columns that Debezium's SMT {@code EventRouter} puts into records. Each column is
-   * mapped to the configuration key that names it.
-   */
-  public static Map<String, String> routedColumns(CdcConfig config) {
-    Map<String, String> columns = new LinkedHashMap<>();
-    Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);
-    if (router != null) {
-      for (String key : COLUMN_KEYS) {
-        for (String placement : ConnectorModel.split(router.setting(key, ""))) {
-          columns.putIfAbsent(placement.split(":", -1)[0], router.key(key));
-        }
-      }
-    }
-    return columns;
   }
 }

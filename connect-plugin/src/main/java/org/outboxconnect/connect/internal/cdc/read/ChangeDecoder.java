@@ -13,7 +13,6 @@ import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
@@ -23,7 +22,6 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  */
 public final class ChangeDecoder {
 
-  private final CdcConfig config;
   private final Catalog catalog;
   private final ChangeEvents events;
   private final Position.Origin origin;
@@ -33,7 +31,6 @@ public final class ChangeDecoder {
 
   public ChangeDecoder(CdcConfig config, Catalog catalog, Position.Origin origin) {
     this.catalog = catalog;
-    this.config = config;
     this.events = new ChangeEvents(config);
     this.origin = origin;
   }
@@ -69,25 +66,9 @@ public final class ChangeDecoder {
     relation.columnTypes().forEach((name, oid) -> types.put(name, ColumnType.withOid(oid)));
     Map<String, Column> columns = Map.of();
     if (types.containsKey("aggregate_type")) {
-      requireConvertible(relation.schema() + "." + relation.table(), types);
       columns = catalog.columns(relation.schema(), relation.table());
     }
     return events.table(relation.schema(), relation.table(), types, columns);
-  }
-
-  /**
-   * Throws if the SMT {@code EventRouter} uses a column whose type this decoder cannot convert,
-   * because the records would then differ from those that Debezium produces.
-   */
-  private void requireConvertible(String table, Map<String, ColumnType> columns) {
-    DirectSettings.routedColumns(config)
-        .forEach((column, key) -> {
-          if (columns.get(column) == ColumnType.OTHER) {
-            throw new ConnectException(
-                "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
-                    .formatted(column, table, key));
-          }
-        });
   }
 
   private SourceRecord insert(PgOutput.Insert insert, long lsn) {
