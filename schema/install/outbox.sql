@@ -299,15 +299,31 @@ COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a du
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the rows that were deleted, truncated or marked before the CDC relay had settled them, or that were inserted as
+-- published. The table cannot supply their events, so the relay must not take such a row for delivered when the slot shows it.
+-- position is the row's first one, and lsn is the end of the WAL at its removal.
+CREATE TABLE outbox_removed (
+  outbox_table regclass NOT NULL,
+  position     bigint   NOT NULL,
+  id           uuid     NOT NULL,
+  lsn          pg_lsn   NOT NULL,
+  PRIMARY KEY (outbox_table, position, id)
+);
+
+COMMENT ON TABLE outbox_removed IS 'Private: the events that exist only in the WAL, because somebody other than the relay has deleted or marked their rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Holds what is known about each replication slot of an outbox.
 -- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. Up to PostgreSQL 17, decoding fails
---   at any change that was written while the publication did not exist.
+--   at any change that was written while the publication did not exist. It also fails if a WAL file is missing.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
 -- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
 -- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
+-- - obstacle is the connector's report of why the slot's stream does not deliver.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -318,6 +334,7 @@ CREATE TABLE outbox_slots (
   dropped_at        timestamptz,
   spill_checked_at  timestamptz,
   knows_moves       boolean,
+  obstacle          text,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 
@@ -507,11 +524,12 @@ EXECUTE pg_catalog.replace($source$
 -- and gets the later rows from the slot. A row is pending while its published_at is NULL.
 --
 -- - baseline is a value of the outbox's column "position". It is NULL while the slot cannot supply events, so that all rows
---   come from the table.
+--   come from the table. It is the highest bigint while they come from the table although the slot has them too.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
+-- - order_basis and doubted_until belong to outbox_check_doubt.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -523,6 +541,8 @@ CREATE TABLE outbox_baselines (
   confirmed_lsn     pg_lsn,
   taken_at          timestamptz NOT NULL DEFAULT clock_timestamp(),
   taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
+  order_basis       text,
+  doubted_until     bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
@@ -1104,7 +1124,7 @@ EXECUTE pg_catalog.replace($source$
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the trigger that publishes a row again when its published_at is set to NULL, and the one that keeps the order.
+-- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and note removed rows.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -1129,6 +1149,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
   PERFORM outbox_home.outbox_generate_order(entry);
+  PERFORM outbox_home.outbox_create_removal_triggers(entry.outbox_table);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
@@ -1512,7 +1533,7 @@ EXECUTE pg_catalog.replace($source$
 -- privileges the caller lacks.
 --
 -- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
--- outbox_unsettled and outbox_unmoved. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
+-- other tables. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1533,6 +1554,7 @@ BEGIN
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
   baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
+  removed AS (DELETE FROM outbox_home.outbox_removed WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
   unmoved AS (DELETE FROM outbox_home.outbox_unmoved WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN
@@ -5613,6 +5635,186 @@ COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lets the tables supply all rows of a slot's outboxes although the slot stays where it is, or ends that. The baselines stay
+-- valid meanwhile, so the slot later passes over what the tables have supplied, and no gap is reported.
+CREATE FUNCTION outbox_cdc_bypass(slot text, is_on boolean) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_baselines
+  SET baseline = CASE WHEN is_on THEN 9223372036854775807 ELSE outbox_home.outbox_highest_position(outbox_table) END,
+      taken_at = clock_timestamp(), taken_by = pg_current_xact_id()
+  WHERE slot_name = slot AND is_on <> (baseline = 9223372036854775807)
+    AND outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_bypass(text, boolean) IS 'Private: makes the CDC relay read the tables instead of its slot, or return to the slot.';
+
+-- Records why the CDC relay gets no events from its slot, for outbox_status. NULL says that the slot delivers again.
+CREATE FUNCTION outbox_cdc_obstacle(slot text, reason text) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots SET obstacle = left(reason, 500) WHERE slot_name = slot AND obstacle IS DISTINCT FROM left(reason, 500)
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_obstacle(text, text) IS 'Private: records why the stream of a slot does not deliver.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns whether the tables can take the place of a slot that is still readable. The waiting rows must have the order of
+-- commits, and outbox_removed must list every row that does not stay.
+CREATE FUNCTION outbox_cdc_may_bypass(slot text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+BEGIN
+  FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
+    IF outbox_home.outbox_check_doubt(slot, outbox)
+       OR (outbox_home.outbox_order_problem(outbox)).code <> 'order_move_failed'
+       OR EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves)
+       OR (SELECT count(*) FROM pg_trigger WHERE tgrelid = outbox AND starts_with(tgname, 'outbox_removed_by_') AND tgenabled = 'A') < 4
+    THEN
+      RETURN false;
+    END IF;
+  END LOOP;
+  RETURN true;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_may_bypass(text) IS 'Private: whether the tables of a slot have all its events, in the order of commits.';
+
+-- Returns whether rows wait for a slot that were written while the table's order may have been wrong. Whenever the basis of
+-- the order has changed, all rows so far are in doubt, until none of them waits any more. The relay calls this function with
+-- each heartbeat, so a doubt has normally ended long before the answer is needed.
+CREATE FUNCTION outbox_check_doubt(slot text, outbox regclass) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  basis CONSTANT text := outbox_home.outbox_order_basis(outbox);
+  stored outbox_home.outbox_baselines;
+  is_in_doubt boolean;
+BEGIN
+  UPDATE outbox_home.outbox_baselines SET order_basis = basis, doubted_until = outbox_home.outbox_highest_position(outbox)
+  WHERE slot_name = slot AND outbox_table = outbox AND order_basis IS DISTINCT FROM basis;
+  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND doubted_until IS NOT NULL;
+  IF NOT FOUND THEN
+    RETURN false;
+  END IF;
+  EXECUTE format(
+    'SELECT (SELECT position FROM %s AS event WHERE published_at IS NULL AND position > $1 AND position <= $2 AND %s AND %s ORDER BY position LIMIT 1) IS NOT NULL',
+    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
+  INTO is_in_doubt USING stored.baseline, stored.doubted_until;
+  UPDATE outbox_home.outbox_baselines SET doubted_until = NULL WHERE slot_name = slot AND outbox_table = outbox AND NOT is_in_doubt;
+  RETURN is_in_doubt;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
+
+-- Returns a value that changes when an outbox's sequence is altered, one of our triggers is turned off or on, a move fails,
+-- or a connector that knows moves takes the place of one that does not.
+CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat_ws(' ',
+    pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
+    ARRAY(SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname ~ '^outbox_(order$|removed_by_)' ORDER BY tgname),
+    (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
+    EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
+$function$;
+
+COMMENT ON FUNCTION outbox_order_basis(regclass) IS 'Private: part of outbox_check_doubt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
+-- it. Nothing is listed for an outbox without a baseline, or while a polling relay also marks its rows.
+--
+-- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
+-- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
+CREATE FUNCTION outbox_note_removed() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass);
+  removed record;
+BEGIN
+  IF NOT EXISTS (
+    SELECT FROM outbox_home.outbox_baselines JOIN outbox_home.outbox_registry USING (outbox_table)
+    WHERE outbox_table = outbox AND baseline IS NOT NULL AND relay IN ('cdc', 'unknown'))
+  THEN
+    RETURN NULL;
+  ELSIF TG_OP = 'TRUNCATE' THEN
+    EXECUTE format(
+      'INSERT INTO %s SELECT $1, coalesce(first_position, position), id, $2 FROM %s WHERE published_at IS NULL ON CONFLICT DO NOTHING',
+      $name$outbox_home.outbox_removed$name$, outbox)
+    USING outbox, outbox_home.outbox_wal_end();
+    RETURN NULL;
+  ELSIF TG_OP = 'INSERT' THEN
+    removed := NEW;
+  ELSE
+    removed := OLD;
+  END IF;
+  INSERT INTO outbox_home.outbox_removed
+  VALUES (outbox, coalesce(removed.first_position, removed.position), removed.id, outbox_home.outbox_wal_end()) ON CONFLICT DO NOTHING;
+  IF random() < 0.001 AND current_setting('transaction_isolation') = 'read committed' THEN
+    DELETE FROM outbox_home.outbox_removed WHERE ctid = ANY (ARRAY(
+      SELECT ctid FROM outbox_home.outbox_removed
+      WHERE ctid = ANY (ARRAY(SELECT ctid FROM outbox_home.outbox_removed WHERE outbox_table = outbox ORDER BY position LIMIT 4000))
+        AND lsn < ALL (
+          SELECT restart_lsn FROM outbox_home.outbox_shards AS shard JOIN pg_replication_slots AS s ON s.slot_name = shard.slot_name
+          WHERE outbox_table = outbox AND restart_lsn IS NOT NULL)
+      FOR UPDATE SKIP LOCKED));
+  END IF;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_removed() IS 'Private: lists the rows that somebody else removes before the CDC relay has settled them.';
+
+-- Creates the triggers that call outbox_note_removed, unless they exist, and makes them fire in every session. The relays
+-- turn the setting outbox.marking on while they settle rows. The function locks the table as outbox_create_replay_trigger does.
+CREATE FUNCTION outbox_create_removal_triggers(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  is_pending CONSTANT text := $sql$OLD.published_at IS NULL AND current_setting('outbox.marking', true) IS DISTINCT FROM 'on'$sql$;
+  lacking record;
+BEGIN
+  FOR lacking IN
+    SELECT wanted.*, tgenabled FROM (VALUES
+      ('outbox_removed_by_delete', 'AFTER DELETE', format('ROW WHEN (%s)', is_pending)),
+      ('outbox_removed_by_insert', 'AFTER INSERT', 'ROW WHEN (NEW.published_at IS NOT NULL)'),
+      ('outbox_removed_by_truncate', 'BEFORE TRUNCATE', 'STATEMENT'),
+      ('outbox_removed_by_update', 'AFTER UPDATE OF published_at', format('ROW WHEN (%s AND NEW.published_at IS NOT NULL)', is_pending))
+    ) AS wanted (name, event, scope)
+    LEFT JOIN pg_trigger ON tgrelid = outbox AND tgname = name WHERE tgenabled IS DISTINCT FROM 'A' ORDER BY name
+  LOOP
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
+    SET LOCAL lock_timeout = '200ms';
+    IF lacking.tgenabled IS NULL THEN
+      EXECUTE format('CREATE TRIGGER %I %s ON %s FOR EACH %s EXECUTE FUNCTION %s()',
+        lacking.name, lacking.event, outbox, lacking.scope, $name$outbox_home.outbox_note_removed$name$);
+    END IF;
+    EXECUTE format('ALTER TABLE %s ENABLE ALWAYS TRIGGER %I', outbox, lacking.name);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Waits until the open transactions that have written to the tables in "added" have ended. To do so, it locks those tables
 -- against writers. admin/2_publication.sql and outbox_queue_backlog call it in the transaction in which they have added the
 -- tables to a publication. The locks last until the caller commits.
@@ -5716,9 +5918,14 @@ AS $function$
 DECLARE
   heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
   code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+  obstacle text;
 BEGIN
+  -- Slots are not transactional, so one can become ready between the two calls. The second one is the newer.
   IF code NOT IN ('publication_incomplete', 'publication_unread') THEN
-    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+    obstacle := outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+  END IF;
+  IF obstacle IS NOT NULL THEN
+    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', obstacle;
   ELSE
     RETURN QUERY
     SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL
@@ -6039,7 +6246,7 @@ AS $function$
     WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
     WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
     WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
-    WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
+    WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: a file of its WAL is missing, or it holds changes that were written while publication "%2$s" did not exist'
     WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
     WHEN 'publication_filter' THEN 'publication "%2$s" does not publish exactly the inserts of %3$s with %5$s'
     WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns, position and transient'
@@ -6190,6 +6397,15 @@ $function$;
 
 COMMENT ON FUNCTION outbox_wal_end() IS
   'Private: an LSN that separates what has been written from what a logical slot reads later.';
+
+CREATE FUNCTION outbox_cdc_wal_end() RETURNS pg_lsn
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_wal_end()
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_wal_end() IS 'Private: outbox_wal_end for OutboxCdcSource.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6652,9 +6868,9 @@ EXECUTE pg_catalog.replace($source$
 --
 -- - The standby's physical slot is active and has a catalog_xmin. A standby reports a catalog_xmin only if it has logical
 --   slots.
--- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, if "slot" is a failover slot, in
---   synchronized_standby_slots. A listed slot counts even if it is inactive or missing, because PostgreSQL itself also
---   waits for such a slot.
+-- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, unless "slot" exists without the
+--   failover flag, in synchronized_standby_slots. The connector creates a missing slot with that flag. A listed slot counts
+--   even if it is inactive or missing, because PostgreSQL itself also waits for such a slot.
 CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6664,8 +6880,8 @@ AS $function$
   FROM (SELECT * FROM pg_replication_slots WHERE slot_type = 'physical') AS standby
   FULL JOIN regexp_split_to_table(lower(concat_ws(',',
     current_setting('pg_failover_slots.standby_slot_names', true),
-    (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
-     WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+') AS listed (name)
+    (SELECT current_setting('synchronized_standby_slots', true) WHERE NOT EXISTS (
+       SELECT FROM pg_replication_slots AS own WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": false}')))), '[^a-z0-9_]+') AS listed (name)
     ON listed.name = standby.slot_name::text
   WHERE (restart_lsn >= lsn) IS NOT TRUE AND (active AND catalog_xmin IS NOT NULL OR listed.name <> '')
 $function$;
@@ -7368,11 +7584,12 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
     ('function', 'outbox_cdc_baselines', 'text, text, boolean'),
+    ('function', 'outbox_cdc_bypass', 'text, boolean'),
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
     ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
@@ -7385,6 +7602,8 @@ AS $function$
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
+    ('function', 'outbox_cdc_may_bypass', 'text'),
+    ('function', 'outbox_cdc_obstacle', 'text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
     ('function', 'outbox_cdc_pending', 'text, regclass, bigint, bigint, bigint[], integer'),
     ('function', 'outbox_cdc_precedes_drop', 'text, pg_lsn, timestamp with time zone'),
@@ -7399,9 +7618,11 @@ AS $function$
     ('function', 'outbox_cdc_tidy', 'text, integer'),
     ('function', 'outbox_cdc_undecodable', 'text'),
     ('function', 'outbox_cdc_waiting', 'text, regclass, bigint, bigint, bigint[], integer'),
+    ('function', 'outbox_cdc_wal_end', ''),
     ('function', 'outbox_cdc_writers', 'text, regclass'),
     ('function', 'outbox_check_adoptions', ''),
     ('function', 'outbox_check_arguments', 'text, integer, regclass'),
+    ('function', 'outbox_check_doubt', 'text, regclass'),
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
     ('function', 'outbox_check_one_table', 'outbox_adoptions'),
@@ -7423,6 +7644,7 @@ AS $function$
     ('function', 'outbox_create_partitioned', 'text, text, integer, text, text, integer'),
     ('function', 'outbox_create_partitions', 'regclass, integer, date'),
     ('function', 'outbox_create_polling', 'regclass'),
+    ('function', 'outbox_create_removal_triggers', 'regclass'),
     ('function', 'outbox_create_replay_trigger', 'regclass'),
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
@@ -7483,6 +7705,7 @@ AS $function$
     ('function', 'outbox_need_parked_table', 'text, regclass'),
     ('function', 'outbox_note_gap', 'text, text'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_removed', ''),
     ('function', 'outbox_note_spill_check', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
     ('function', 'outbox_note_unmarked', ''),
@@ -7490,6 +7713,7 @@ AS $function$
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
     ('function', 'outbox_open_writers', 'regclass'),
+    ('function', 'outbox_order_basis', 'regclass'),
     ('function', 'outbox_order_problem', 'regclass'),
     ('function', 'outbox_parked_table', 'regclass'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass'),
@@ -7524,6 +7748,7 @@ AS $function$
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
     ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
+    ('table', 'outbox_removed', 'outbox_table, position, id, lsn'),
     ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
@@ -7555,7 +7780,7 @@ AS $function$
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
@@ -7620,7 +7845,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 40 -- of Outbox Connect
+  SELECT 41 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -8516,6 +8741,7 @@ BEGIN
       RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another task reads the outboxes of slot "%s".', slot);
     END IF;
     PERFORM outbox_home.outbox_renew_baseline(slot, publication, served.outbox, served.row_filter, trusts_slot);
+    PERFORM outbox_home.outbox_check_doubt(slot, served.outbox);
     RETURN QUERY
     SELECT served.schema_name::text, served.table_name::text, baseline FROM outbox_home.outbox_baselines
     WHERE slot_name = slot AND outbox_table = served.outbox;
@@ -8532,6 +8758,9 @@ COMMENT ON FUNCTION outbox_cdc_baselines(text, text, boolean) IS
 -- that both work, and only then reads the highest position. Every later row is therefore written while the slot carries it.
 -- If the slot or the publication changes in between, the stored values are outdated, and the next call replaces them.
 --
+-- An open transaction can have written a row that the slot lacks, and can still move it beyond the highest position. The
+-- table then supplies all rows, until the connector has seen those transactions end.
+--
 -- A baseline is replaced because the slot may have missed changes. That loses an event only if its row did not stay, so
 -- the function records a possible gap if a role can delete the rows that it inserts.
 CREATE FUNCTION outbox_renew_baseline(slot text, publication text, outbox regclass, filter text, trusts_slot boolean) RETURNS void
@@ -8546,6 +8775,8 @@ DECLARE
   is_usable CONSTANT boolean :=
     trusts_slot AND confirmed IS NOT NULL AND outbox_home.outbox_slot_check(outbox, slot, publication, filter) IS NULL;
   stored outbox_home.outbox_baselines;
+  has_open_writers boolean;
+  highest bigint;
 BEGIN
   SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
   IF FOUND AND (CASE WHEN is_usable
@@ -8561,9 +8792,16 @@ BEGIN
       'slot "%s" may have missed changes, which loses the events that were written with INSERT and DELETE, as these roles can: %s', slot, writers)
     FROM outbox_home.outbox_direct_writers(outbox) AS writers WHERE outbox_table = outbox AND writers IS NOT NULL;
   END IF;
+  IF is_usable THEN
+    has_open_writers := EXISTS (SELECT FROM outbox_home.outbox_open_writers(outbox));
+    highest := outbox_home.outbox_highest_position(outbox);
+    IF has_open_writers AND EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND knows_moves) THEN
+      highest := 9223372036854775807;
+    END IF;
+  END IF;
   DELETE FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn)
-  VALUES (slot, outbox, CASE WHEN is_usable THEN outbox_home.outbox_highest_position(outbox) END, this_system, published_by, confirmed);
+  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, order_basis)
+  VALUES (slot, outbox, highest, this_system, published_by, confirmed, outbox_home.outbox_order_basis(outbox));
 END
 $function$;
 
@@ -8633,8 +8871,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
 -- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
--- while its event is held. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does
--- not have it.
+-- while its event is held. A row in outbox_removed is "removed". Any other row is "done" if it is published, held or
+-- acknowledged, and "gone" if the table does not have it.
 CREATE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -8645,12 +8883,16 @@ BEGIN
   PERFORM outbox_home.outbox_served_filter(slot, outbox);
   RETURN QUERY EXECUTE format(
     $query$SELECT coalesce((
-       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot' ELSE 'done' END
+       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot'
+                   WHEN event.published_at IS NOT NULL AND %5$s THEN 'removed' ELSE 'done' END
        FROM %4$s AS event
-       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1), 'gone')
+       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1),
+       CASE WHEN %5$s THEN 'removed' ELSE 'gone' END)
      FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
-    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox)
-  USING positions, ids;
+    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox,
+    format('EXISTS (SELECT FROM %s AS listed WHERE (listed.outbox_table, listed.position, listed.id) = ($3, given.position, given.id) OFFSET 0)',
+           $name$outbox_home.outbox_removed$name$))
+  USING positions, ids, outbox;
 END
 $function$;
 
@@ -8662,7 +8904,7 @@ CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigi
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state = 'gone' THEN state ELSE 'done' END
+  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state IN ('gone', 'removed') THEN 'gone' ELSE 'done' END
   FROM outbox_home.outbox_cdc_states(slot, outbox, positions, ids) AS state
 $function$;
 
@@ -9017,8 +9259,10 @@ BEGIN
   BEGIN
     EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
     IF has_transient THEN
+      PERFORM set_config('outbox.marking', 'on', true);
       EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
       GET DIAGNOSTICS deleted = ROW_COUNT;
+      PERFORM set_config('outbox.marking', '', true);
       IF deleted = cardinality(ids) THEN
         RETURN;
       END IF;
@@ -9032,14 +9276,14 @@ BEGIN
     IF positions IS NULL THEN
       RETURN;
     END IF;
+    PERFORM set_config('outbox.marking', 'on', true);
     IF has_transient THEN
       EXECUTE format('DELETE FROM %s WHERE transient AND %s', outbox, is_free) USING positions, ids;
     END IF;
     IF has_retained THEN
-      PERFORM set_config('outbox.marking', 'on', true);
       EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
-      PERFORM set_config('outbox.marking', '', true);
     END IF;
+    PERFORM set_config('outbox.marking', '', true);
     EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
@@ -9097,7 +9341,7 @@ AS $function$
   SELECT coalesce((
     SELECT format(
       '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))', baseline, taken_at, taken_by::xid)
-    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline IS NOT NULL), 'true')
+    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline < 9223372036854775807), 'true')
 $function$;
 
 COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';
@@ -10449,7 +10693,7 @@ EXECUTE pg_catalog.replace($source$
 --    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
--- 4. Whether the CDC relay's publications include the heartbeat table.
+-- 4. Whether the CDC relay's publications include the heartbeat table, and whether that relay reports an obstacle.
 -- 5. Whether the CDC relay has been unable to settle a delivered row for more than a minute.
 -- 6. Whether rows have waited for ten minutes although no relay has registered.
 --
@@ -10464,6 +10708,7 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
+  stalled record;
   unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
@@ -10485,6 +10730,9 @@ BEGIN
   END IF;
 
   SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
+  SELECT slot_name, known.obstacle, baseline = 9223372036854775807 AS is_bypassed INTO stalled
+  FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_baselines USING (slot_name)
+  WHERE outbox_table = outbox AND known.obstacle IS NOT NULL ORDER BY slot_name LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
   FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
@@ -10505,6 +10753,12 @@ BEGIN
   THEN
     code := 'heartbeat_unpublished';
     message := format('The connector of %s cannot use its slot, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSIF stalled.obstacle IS NOT NULL THEN
+    code := 'slot_stalled';
+    message := format(
+      'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
+      outbox, stalled.slot_name, stalled.obstacle,
+      CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
@@ -10962,7 +11216,7 @@ COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest p
 COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
-  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, relay_unknown, polled_with_slot, slot_dropped, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_undecodable, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, rows_unsettled, held_stranded, topic_held, topic_denied, topic_missing, topic_unavailable, sequence_cached, sequence_restarted, order_trigger_off and order_move_failed.';
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, relay_unknown, polled_with_slot, slot_dropped, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_undecodable, slot_stalled, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, rows_unsettled, held_stranded, topic_held, topic_denied, topic_missing, topic_unavailable, sequence_cached, sequence_restarted, order_trigger_off and order_move_failed.';
 COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
 COMMENT ON COLUMN outbox_status.pending_rows IS 'Rows whose events Kafka is not known to have. A number above 10,000 is an estimate.';
 COMMENT ON COLUMN outbox_status.table_bytes IS 'The size of the outbox on disk, with its indexes and partitions.';
@@ -11095,7 +11349,7 @@ SELECT outbox_merge_constraints();
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
-  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved']) AS kept;
+  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved', 'outbox_removed']) AS kept;
 $source$, 'outbox_home', home);
 
 PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);

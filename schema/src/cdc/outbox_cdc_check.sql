@@ -12,9 +12,14 @@ AS $function$
 DECLARE
   heartbeat CONSTANT regclass := $name$outbox_home.outbox_heartbeat$name$;
   code CONSTANT text := outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text);
+  obstacle text;
 BEGIN
+  -- Slots are not transactional, so one can become ready between the two calls. The second one is the newer.
   IF code NOT IN ('publication_incomplete', 'publication_unread') THEN
-    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+    obstacle := outbox_home.outbox_shard_obstacle(heartbeat, slot, publication, NULL::text);
+  END IF;
+  IF obstacle IS NOT NULL THEN
+    RETURN QUERY SELECT split_part(code, '_', 1) || '.name', obstacle;
   ELSE
     RETURN QUERY
     SELECT 'slot.name', problem FROM outbox_home.outbox_takeover_problem(slot, publication) AS problem WHERE problem IS NOT NULL

@@ -13,7 +13,7 @@ AS $function$
     WHEN 'slot_plugin' THEN 'slot "%1$s" does not use the plugin pgoutput'
     WHEN 'slot_invalidated' THEN 'slot "%1$s" is lost: PostgreSQL has invalidated it'
     WHEN 'slot_incomplete' THEN 'slot "%1$s" is still being created'
-    WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: it holds changes that were written while publication "%2$s" did not exist'
+    WHEN 'slot_undecodable' THEN 'slot "%1$s" is undecodable: a file of its WAL is missing, or it holds changes that were written while publication "%2$s" did not exist'
     WHEN 'publication_missing' THEN 'publication "%2$s" does not exist in database %4$I'
     WHEN 'publication_filter' THEN 'publication "%2$s" does not publish exactly the inserts of %3$s with %5$s'
     WHEN 'publication_incomplete' THEN 'publication "%2$s" does not publish all inserts of %3$s with all event columns, position and transient'

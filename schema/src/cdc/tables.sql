@@ -1,12 +1,13 @@
 -- Holds what is known about each replication slot of an outbox.
 -- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. Up to PostgreSQL 17, decoding fails
---   at any change that was written while the publication did not exist.
+--   at any change that was written while the publication did not exist. It also fails if a WAL file is missing.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
 -- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
 -- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
+-- - obstacle is the connector's report of why the slot's stream does not deliver.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -17,6 +18,7 @@ CREATE TABLE outbox_slots (
   dropped_at        timestamptz,
   spill_checked_at  timestamptz,
   knows_moves       boolean,
+  obstacle          text,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 

@@ -10,9 +10,9 @@
 --
 -- - The standby's physical slot is active and has a catalog_xmin. A standby reports a catalog_xmin only if it has logical
 --   slots.
--- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, if "slot" is a failover slot, in
---   synchronized_standby_slots. A listed slot counts even if it is inactive or missing, because PostgreSQL itself also
---   waits for such a slot.
+-- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, unless "slot" exists without the
+--   failover flag, in synchronized_standby_slots. The connector creates a missing slot with that flag. A listed slot counts
+--   even if it is inactive or missing, because PostgreSQL itself also waits for such a slot.
 CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -22,8 +22,8 @@ AS $function$
   FROM (SELECT * FROM pg_replication_slots WHERE slot_type = 'physical') AS standby
   FULL JOIN regexp_split_to_table(lower(concat_ws(',',
     current_setting('pg_failover_slots.standby_slot_names', true),
-    (SELECT current_setting('synchronized_standby_slots', true) FROM pg_replication_slots AS own
-     WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": true}'))), '[^a-z0-9_]+') AS listed (name)
+    (SELECT current_setting('synchronized_standby_slots', true) WHERE NOT EXISTS (
+       SELECT FROM pg_replication_slots AS own WHERE own.slot_name = slot::name AND to_jsonb(own) @> '{"failover": false}')))), '[^a-z0-9_]+') AS listed (name)
     ON listed.name = standby.slot_name::text
   WHERE (restart_lsn >= lsn) IS NOT TRUE AND (active AND catalog_xmin IS NOT NULL OR listed.name <> '')
 $function$;

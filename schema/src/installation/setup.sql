@@ -26,4 +26,4 @@ SELECT outbox_merge_constraints();
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
-  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved']) AS kept;
+  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved', 'outbox_removed']) AS kept;

@@ -24,6 +24,7 @@ BEGIN
       RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another task reads the outboxes of slot "%s".', slot);
     END IF;
     PERFORM outbox_home.outbox_renew_baseline(slot, publication, served.outbox, served.row_filter, trusts_slot);
+    PERFORM outbox_home.outbox_check_doubt(slot, served.outbox);
     RETURN QUERY
     SELECT served.schema_name::text, served.table_name::text, baseline FROM outbox_home.outbox_baselines
     WHERE slot_name = slot AND outbox_table = served.outbox;
@@ -40,6 +41,9 @@ COMMENT ON FUNCTION outbox_cdc_baselines(text, text, boolean) IS
 -- that both work, and only then reads the highest position. Every later row is therefore written while the slot carries it.
 -- If the slot or the publication changes in between, the stored values are outdated, and the next call replaces them.
 --
+-- An open transaction can have written a row that the slot lacks, and can still move it beyond the highest position. The
+-- table then supplies all rows, until the connector has seen those transactions end.
+--
 -- A baseline is replaced because the slot may have missed changes. That loses an event only if its row did not stay, so
 -- the function records a possible gap if a role can delete the rows that it inserts.
 CREATE FUNCTION outbox_renew_baseline(slot text, publication text, outbox regclass, filter text, trusts_slot boolean) RETURNS void
@@ -54,6 +58,8 @@ DECLARE
   is_usable CONSTANT boolean :=
     trusts_slot AND confirmed IS NOT NULL AND outbox_home.outbox_slot_check(outbox, slot, publication, filter) IS NULL;
   stored outbox_home.outbox_baselines;
+  has_open_writers boolean;
+  highest bigint;
 BEGIN
   SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
   IF FOUND AND (CASE WHEN is_usable
@@ -69,9 +75,16 @@ BEGIN
       'slot "%s" may have missed changes, which loses the events that were written with INSERT and DELETE, as these roles can: %s', slot, writers)
     FROM outbox_home.outbox_direct_writers(outbox) AS writers WHERE outbox_table = outbox AND writers IS NOT NULL;
   END IF;
+  IF is_usable THEN
+    has_open_writers := EXISTS (SELECT FROM outbox_home.outbox_open_writers(outbox));
+    highest := outbox_home.outbox_highest_position(outbox);
+    IF has_open_writers AND EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND knows_moves) THEN
+      highest := 9223372036854775807;
+    END IF;
+  END IF;
   DELETE FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn)
-  VALUES (slot, outbox, CASE WHEN is_usable THEN outbox_home.outbox_highest_position(outbox) END, this_system, published_by, confirmed);
+  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, order_basis)
+  VALUES (slot, outbox, highest, this_system, published_by, confirmed, outbox_home.outbox_order_basis(outbox));
 END
 $function$;
 

@@ -1,7 +1,7 @@
 -- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
 -- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
--- while its event is held. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does
--- not have it.
+-- while its event is held. A row in outbox_removed is "removed". Any other row is "done" if it is published, held or
+-- acknowledged, and "gone" if the table does not have it.
 CREATE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -12,12 +12,16 @@ BEGIN
   PERFORM outbox_home.outbox_served_filter(slot, outbox);
   RETURN QUERY EXECUTE format(
     $query$SELECT coalesce((
-       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot' ELSE 'done' END
+       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot'
+                   WHEN event.published_at IS NOT NULL AND %5$s THEN 'removed' ELSE 'done' END
        FROM %4$s AS event
-       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1), 'gone')
+       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1),
+       CASE WHEN %5$s THEN 'removed' ELSE 'gone' END)
      FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
-    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox)
-  USING positions, ids;
+    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox,
+    format('EXISTS (SELECT FROM %s AS listed WHERE (listed.outbox_table, listed.position, listed.id) = ($3, given.position, given.id) OFFSET 0)',
+           $name$outbox_home.outbox_removed$name$))
+  USING positions, ids, outbox;
 END
 $function$;
 
@@ -29,7 +33,7 @@ CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigi
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state = 'gone' THEN state ELSE 'done' END
+  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state IN ('gone', 'removed') THEN 'gone' ELSE 'done' END
   FROM outbox_home.outbox_cdc_states(slot, outbox, positions, ids) AS state
 $function$;
 

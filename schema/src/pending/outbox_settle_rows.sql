@@ -56,8 +56,10 @@ BEGIN
   BEGIN
     EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
     IF has_transient THEN
+      PERFORM set_config('outbox.marking', 'on', true);
       EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
       GET DIAGNOSTICS deleted = ROW_COUNT;
+      PERFORM set_config('outbox.marking', '', true);
       IF deleted = cardinality(ids) THEN
         RETURN;
       END IF;
@@ -71,14 +73,14 @@ BEGIN
     IF positions IS NULL THEN
       RETURN;
     END IF;
+    PERFORM set_config('outbox.marking', 'on', true);
     IF has_transient THEN
       EXECUTE format('DELETE FROM %s WHERE transient AND %s', outbox, is_free) USING positions, ids;
     END IF;
     IF has_retained THEN
-      PERFORM set_config('outbox.marking', 'on', true);
       EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
-      PERFORM set_config('outbox.marking', '', true);
     END IF;
+    PERFORM set_config('outbox.marking', '', true);
     EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN

@@ -13,7 +13,7 @@ AS $function$
   SELECT coalesce((
     SELECT format(
       '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))', baseline, taken_at, taken_by::xid)
-    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline IS NOT NULL), 'true')
+    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline < 9223372036854775807), 'true')
 $function$;
 
 COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';

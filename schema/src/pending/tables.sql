@@ -2,11 +2,12 @@
 -- and gets the later rows from the slot. A row is pending while its published_at is NULL.
 --
 -- - baseline is a value of the outbox's column "position". It is NULL while the slot cannot supply events, so that all rows
---   come from the table.
+--   come from the table. It is the highest bigint while they come from the table although the slot has them too.
 -- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
+-- - order_basis and doubted_until belong to outbox_check_doubt.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -18,6 +19,8 @@ CREATE TABLE outbox_baselines (
   confirmed_lsn     pg_lsn,
   taken_at          timestamptz NOT NULL DEFAULT clock_timestamp(),
   taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
+  order_basis       text,
+  doubted_until     bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 

@@ -8,7 +8,7 @@
 --    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
--- 4. Whether the CDC relay's publications include the heartbeat table.
+-- 4. Whether the CDC relay's publications include the heartbeat table, and whether that relay reports an obstacle.
 -- 5. Whether the CDC relay has been unable to settle a delivered row for more than a minute.
 -- 6. Whether rows have waited for ten minutes although no relay has registered.
 --
@@ -23,6 +23,7 @@ DECLARE
   entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
   obstacle text;
   is_used boolean;
+  stalled record;
   unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
@@ -44,6 +45,9 @@ BEGIN
   END IF;
 
   SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
+  SELECT slot_name, known.obstacle, baseline = 9223372036854775807 AS is_bypassed INTO stalled
+  FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_baselines USING (slot_name)
+  WHERE outbox_table = outbox AND known.obstacle IS NOT NULL ORDER BY slot_name LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
   FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
@@ -64,6 +68,12 @@ BEGIN
   THEN
     code := 'heartbeat_unpublished';
     message := format('The connector of %s cannot use its slot, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSIF stalled.obstacle IS NOT NULL THEN
+    code := 'slot_stalled';
+    message := format(
+      'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
+      outbox, stalled.slot_name, stalled.obstacle,
+      CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(

@@ -4,7 +4,7 @@
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the trigger that publishes a row again when its published_at is set to NULL, and the one that keeps the order.
+-- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and note removed rows.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -29,6 +29,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
   PERFORM outbox_home.outbox_generate_order(entry);
+  PERFORM outbox_home.outbox_create_removal_triggers(entry.outbox_table);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,

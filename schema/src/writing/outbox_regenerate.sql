@@ -7,7 +7,7 @@
 -- privileges the caller lacks.
 --
 -- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
--- outbox_unsettled and outbox_unmoved. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
+-- other tables. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -28,6 +28,7 @@ BEGIN
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
   baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
+  removed AS (DELETE FROM outbox_home.outbox_removed WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
   unmoved AS (DELETE FROM outbox_home.outbox_unmoved WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN

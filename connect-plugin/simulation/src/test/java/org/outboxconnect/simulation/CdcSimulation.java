@@ -9,9 +9,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+import org.outboxconnect.simulation.MemoryServer.Obstacle;
 import org.outboxconnect.simulation.Schedule.Action;
 
 /**
@@ -203,8 +205,19 @@ final class CdcSimulation {
     inSomeSeeds(20, 1, faults::giveUpSlot);
     inSomeSeeds(40, 2, faults::breakPublication);
     inSomeSeeds(20, 2, faults::keepRows);
+    inSomeSeeds(50, 1, this::hinderStream);
+    sometimes(1, faults::freeStream);
     inSomeSeeds(30, 2, worker::freeze);
     inSomeSeeds(3, 1, writers::loadOldRow);
+  }
+
+  /** Under exactly-once, an unknown error fails the task. */
+  private void hinderStream() {
+    faults.hinderStream(
+        schedule.oneOf(
+            config.requiresExactlyOnce()
+                ? List.of(Obstacle.STALL, Obstacle.OTHER_READER)
+                : List.of(Obstacle.STALL, Obstacle.OTHER_READER, Obstacle.UNKNOWN_ERROR)));
   }
 
   private void inSomeSeeds(int percent, int weight, Runnable fault) {
@@ -318,6 +331,11 @@ final class CdcSimulation {
     releaseLock();
     repairTopics();
     addOnlyHealthyWork();
+    if (server.obstacle != Obstacle.NONE && !config.requiresExactlyOnce()) {
+      schedule.note("only the stream's obstacle stays");
+      runUntil(() -> ledger.outstanding().isEmpty());
+    }
+    faults.freeStream();
     // Kafka cannot end a transaction that has a record for an unavailable partition.
     if (parks && !config.requiresExactlyOnce() && schedule.chance(20)) {
       drainBesideUnavailableTopic();
@@ -349,6 +367,9 @@ final class CdcSimulation {
         && server.writers().isEmpty()
         && server.isStreamable()
         && server.slotReader() != null
+        && server.reportedObstacle == null
+        && server.tables().baseline != null
+        && server.tables().baseline.position() != Baseline.INFINITE
         && ledger.outstanding().isEmpty();
   }
 

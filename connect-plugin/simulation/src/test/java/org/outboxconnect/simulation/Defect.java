@@ -49,7 +49,10 @@ enum Defect {
   DOES_NOT_SETTLE_A_MOVED_ROW("The sweep has found"),
   TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE("The sweep has found"),
   COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE,
-  SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS("has overtaken");
+  SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS("has overtaken"),
+  TAKES_A_BASELINE_BESIDE_OPEN_WRITERS,
+  NEVER_BYPASSES_THE_SLOT("does not finish"),
+  RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE("is sent again");
 
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
@@ -202,6 +205,11 @@ enum Defect {
           Tables tables = ((MemoryPendingStore) call.target()).server.tables();
           arguments[1] =
               ((List<RowKey>) arguments[1]).stream().map(key -> firstKey(key, tables)).toList();
+        }
+      }
+      case NEVER_BYPASSES_THE_SLOT -> {
+        if (call.is(PendingStore.class, "mayBypassSlot")) {
+          return false;
         }
       }
       case NEVER_CREATES_THE_SLOT -> {

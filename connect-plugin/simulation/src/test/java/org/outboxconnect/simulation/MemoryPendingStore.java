@@ -54,9 +54,12 @@ final class MemoryPendingStore implements PendingStore {
     if (!isUsable || !trustsSlot) {
       replace(null);
     } else if (!isValid() && !isKeptByDefect()) {
+      boolean hasWriters =
+          !server.writers().isEmpty()
+              && server.defect != Defect.TAKES_A_BASELINE_BESIDE_OPEN_WRITERS;
       replace(
           new Tables.StoredBaseline(
-              server.lastPosition,
+              hasWriters ? Baseline.INFINITE : server.lastPosition,
               server.tables().publicationVersion,
               server.slot().confirmedLsn()));
     }
@@ -92,6 +95,28 @@ final class MemoryPendingStore implements PendingStore {
     if (!Objects.equals(baseline, server.tables().baseline)) {
       server.update(tables -> tables.baseline = baseline);
       store.schedule.note("baseline " + baseline);
+    }
+  }
+
+  @Override
+  public boolean mayBypassSlot() throws SQLException {
+    store.using(Table.REGISTRY);
+    return true;
+  }
+
+  @Override
+  public void bypassSlot(boolean isOn) throws SQLException {
+    Tables.StoredBaseline stored = store.using(Table.REGISTRY, Table.BASELINES).tables().baseline;
+    if (stored != null && isOn != (stored.position() == Baseline.INFINITE)) {
+      long highest =
+          server.defect == Defect.RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE
+              ? 0
+              : server.lastPosition;
+      replace(
+          new Tables.StoredBaseline(
+              isOn ? Baseline.INFINITE : highest,
+              stored.publicationVersion(),
+              stored.confirmedLsn()));
     }
   }
 

@@ -29,10 +29,9 @@ final class MemoryServer {
    *
    * @param event null for a heartbeat
    * @param message null if the slot leaves the change out
-   * @param isComplete whether the slot carries all columns
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Change(long lsn, Event event, byte[] message, boolean isComplete) {}
+  record Change(long lsn, Event event, byte[] message) {}
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
@@ -54,6 +53,15 @@ final class MemoryServer {
     ASYNCHRONOUS,
     /** As with {@code synchronized_standby_slots}. */
     AHEAD_OF_READER
+  }
+
+  /** What keeps a valid slot from delivering. */
+  enum Obstacle {
+    NONE,
+    /** The stream returns nothing, without any error. */
+    STALL,
+    UNKNOWN_ERROR,
+    OTHER_READER
   }
 
   /** An open transaction. */
@@ -83,8 +91,7 @@ final class MemoryServer {
           tables().isPublished
               ? Wire.row(event)
               : tables().hasPartialColumns ? Wire.partialRow(event) : null;
-      changes.add(
-          new Change(lsn, event, isMissed ? null : message, !isMissed && tables().isPublished));
+      changes.add(new Change(lsn, event, isMissed ? null : message));
     }
 
     void write(Event event) {
@@ -98,7 +105,7 @@ final class MemoryServer {
     }
 
     void writeHeartbeat() {
-      changes.add(new Change(append(), null, Wire.heartbeat(), true));
+      changes.add(new Change(append(), null, Wire.heartbeat()));
     }
 
     Commit commit() {
@@ -129,8 +136,6 @@ final class MemoryServer {
         long position = moves ? ++lastPosition : event.number();
         after.outbox.put(event.rowId(), new Tables.OutboxRow(event, position, start));
       }
-      // A row that the slot lacks can leave the range that the table supplies.
-      hasMissedRows |= moves && changes.stream().anyMatch(change -> !change.isComplete);
       Commit commit = new Commit(id, micros(), start, endOfWal, changes, after);
       commits.add(commit);
       return commit;
@@ -151,6 +156,9 @@ final class MemoryServer {
 
   /** Whether the slot has missed a row without any sign in the catalog. */
   boolean hasMissedRows;
+
+  Obstacle obstacle = Obstacle.NONE;
+  String reportedObstacle;
 
   long lastPosition;
 

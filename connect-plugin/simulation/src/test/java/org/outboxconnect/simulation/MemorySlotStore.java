@@ -13,10 +13,16 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   @Override
   public long idlePosition() throws SQLException {
     MemoryServer server = store.connected();
-    if (server.slot() == null || server.slotReader() != null) {
+    if (server.slot() == null || isInUse()) {
       throw new SQLException("The slot is missing or in use", "55006");
     }
     return server.slot().confirmedLsn();
+  }
+
+  @Override
+  public boolean isInUse() throws SQLException {
+    return store.connected().slotReader() != null
+        || store.server.obstacle == MemoryServer.Obstacle.OTHER_READER;
   }
 
   @Override
@@ -73,6 +79,11 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   @Override
   public boolean hasUndone(Position position) throws SQLException {
     return position.commitLsn() > endOfWal();
+  }
+
+  @Override
+  public void reportObstacle(String reason) throws SQLException {
+    store.using(Table.SLOTS).reportedObstacle = reason;
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.read.ChangeDecoder;
@@ -38,7 +39,16 @@ final class MemoryStream implements ChangeStream {
 
   @Override
   public List<SourceRecord> poll() throws SQLException {
-    if (hasSlot()) {
+    if (server.obstacle == MemoryServer.Obstacle.UNKNOWN_ERROR) {
+      switch (store.schedule.between(1, 3)) {
+        case 1 -> throw new SQLException("Nobody has seen this error", "XX000");
+        case 2 -> throw new ConnectException("Debezium has failed");
+        default -> throw new IllegalStateException("The reader has a defect");
+      }
+    } else if (hasSlot() && server.obstacle == MemoryServer.Obstacle.STALL) {
+      store.schedule.blockFor(250);
+      return List.of();
+    } else if (hasSlot()) {
       fillSocket();
     } else if (socket.isEmpty()) { // what the server has sent can still be read
       throw ended();

@@ -25,6 +25,21 @@ record StreamFaults(MemoryServer server, Schedule schedule) {
     setPublished(false);
   }
 
+  /** Unlike the other faults, this one leaves the baseline valid. */
+  void hinderStream(MemoryServer.Obstacle obstacle) {
+    schedule.note("the stream's obstacle is " + obstacle);
+    server.obstacle = obstacle;
+    if (obstacle == MemoryServer.Obstacle.OTHER_READER) {
+      server.giveSlotTo(null);
+    }
+  }
+
+  void freeStream() {
+    if (server.obstacle != MemoryServer.Obstacle.NONE) {
+      hinderStream(MemoryServer.Obstacle.NONE);
+    }
+  }
+
   void keepRows() {
     schedule.note("a trigger keeps the rows");
     server.keepsRows = true;

@@ -11,8 +11,6 @@ import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
-import org.outboxconnect.connect.internal.cdc.change.ColumnType;
-import org.outboxconnect.connect.internal.cdc.change.RoutedColumns;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Chain;
 import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
@@ -31,14 +29,6 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
  * first, and checks the database only if they are valid.
  */
 public final class CdcValidation {
-
-  /** Lists a table's columns with their types. A query returns a domain as its base type. */
-  private static final String COLUMN_TYPES =
-      """
-      SELECT attname, coalesce(nullif(typbasetype, 0), atttypid)::int FROM pg_attribute
-      JOIN pg_type AS type ON type.oid = atttypid JOIN pg_class AS class ON class.oid = attrelid
-      JOIN pg_namespace AS namespace ON namespace.oid = relnamespace WHERE nspname || '.' || relname = ?
-      """;
 
   private CdcValidation() {}
 
@@ -127,7 +117,7 @@ public final class CdcValidation {
           .ifPresent(problems::add);
       problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
       for (String outbox : check.outboxes) {
-        problems.addAll(RoutedColumns.problems(config, outbox, columnTypes(database, outbox)));
+        problems.addAll(DatabaseCheck.routingProblems(database, config, outbox));
       }
       if (problems.isEmpty()) {
         problems.addAll(check.harmfulChanges(database, config));
@@ -136,15 +126,6 @@ public final class CdcValidation {
     } catch (SQLException e) {
       return List.of(Problem.of(e, config));
     }
-  }
-
-  private static Map<String, ColumnType> columnTypes(CdcConnection database, String outbox)
-      throws SQLException {
-    Map<String, ColumnType> types = new HashMap<>();
-    database
-        .query(COLUMN_TYPES, row -> Map.entry(row.getString(1), row.getInt(2)), outbox)
-        .forEach(column -> types.put(column.getKey(), ColumnType.withOid(column.getValue())));
-    return types;
   }
 
   private static List<Problem> oneTableProblems(OneTableCheck check, CdcConfig config) {

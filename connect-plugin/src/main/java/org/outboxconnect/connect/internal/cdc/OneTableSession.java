@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.UUID;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
@@ -28,7 +26,6 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,24 +38,16 @@ import org.slf4j.LoggerFactory;
  * the WAL. If the stream gets there without an event, a heartbeat record carries that progress into
  * the offsets, so that an idle slot advances.
  */
-final class OneTableSession implements SlotSession {
+final class OneTableSession extends StreamingSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(OneTableSession.class);
 
-  private final String id = UUID.randomUUID().toString();
-  private final TaskServices services;
-  private final CdcConfig config;
   private final OneTableDatabase database;
   private final ChangeEvents events;
-  private final BackgroundJob heartbeats;
-  private final BackgroundJob confirmations;
   private final IdentityHashMap<Schema, Boolean> isOutboxBySchema = new IdentityHashMap<>();
   private final Object checking = new Object();
-  private final Object closing = new Object();
 
   private volatile @Nullable ChangeStream stream;
-  private volatile boolean isStreamOpen;
-  private volatile boolean mayConfirm;
   private volatile boolean hasStreamed;
   private volatile GapNotes notes = GapNotes.NONE;
 
@@ -77,14 +66,9 @@ final class OneTableSession implements SlotSession {
    * @param database a new connection to the database, which the session closes
    */
   OneTableSession(TaskServices services, OneTableDatabase database) {
-    this.services = services;
-    this.config = services.config();
+    super(services);
     this.database = database;
     this.events = new ChangeEvents(config);
-    this.heartbeats =
-        new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
-    this.confirmations =
-        new BackgroundJob(services.threads().apply("outbox-confirm-" + config.slot()));
     this.nextHeartbeatNanos = services.ticker().nanos();
   }
 
@@ -96,25 +80,22 @@ final class OneTableSession implements SlotSession {
     Position sent = services.progress().sent;
     delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
     continuity = new Continuity(delivered, startLsn, database.walEnd().lsn(), notes);
-    stream = database.stream(origin(startLsn));
-    isStreamOpen = true;
-    mayConfirm = true;
+    ChangeStream opened = database.stream(origin(startLsn));
+    stream = opened;
+    noteStream(opened, startLsn);
     database.onShutdown(() -> hasStreamed, this::closeStream);
-    LOG.info(
-        "Streaming slot [{}] of {} from LSN {}",
-        config.slot(),
-        config.address(),
-        PgOutput.lsnText(startLsn));
   }
 
   @Override
-  public List<SourceRecord> poll() throws SQLException, InterruptedException {
+  void throwIfShutDown() throws SQLException {
     database.throwIfShutDown();
-    heartbeats.throwIfFailed();
-    confirmations.throwIfFailed();
+  }
+
+  @Override
+  List<SourceRecord> next() throws SQLException, InterruptedException {
     if (services.ticker().nanos() - nextHeartbeatNanos >= 0) {
       nextHeartbeatNanos = services.ticker().nanos() + config.heartbeatInterval().toNanos();
-      heartbeats.request(this::scheduleHeartbeat);
+      checks.request(this::scheduleHeartbeat);
     }
     List<SourceRecord> changes = nextChanges();
     continuity.apply(notes);
@@ -158,8 +139,6 @@ final class OneTableSession implements SlotSession {
     try {
       return requireNonNull(stream).poll();
     } catch (RuntimeException e) {
-      // A shutdown of the server closes the stream, which may have caused this exception.
-      database.throwIfShutDown();
       if (Failures.isUndecodable(e)) {
         throw unreadable(
             "it has changes from a time when publication [%s] did not exist"
@@ -217,10 +196,6 @@ final class OneTableSession implements SlotSession {
         gap.period());
   }
 
-  private Position.Origin origin(long confirmableLsn) {
-    return new Position.Origin(Position.source(config), id, confirmableLsn);
-  }
-
   private void scheduleHeartbeat() throws SQLException {
     check();
     // A stream that lags would never reach an end that kept moving.
@@ -249,53 +224,23 @@ final class OneTableSession implements SlotSession {
   }
 
   @Override
-  public void commit() {
-    confirmations.request(this::confirm);
-  }
-
-  private synchronized void confirm() throws SQLException, InterruptedException {
-    Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
-    if (mayConfirm && isStreamOpen && stored.isFromSession(id)) {
-      check();
-      requireNonNull(stream).confirm(stored);
-    }
+  void confirm(Position stored, ChangeStream open) throws SQLException, InterruptedException {
+    check();
+    open.confirm(stored);
   }
 
   @Override
   public void abort(Exception failure) {
-    mayConfirm = false;
-    close();
+    try (database) {
+      stop();
+    }
   }
 
   @Override
   public void close() {
     try (database) {
-      if (mayConfirm) {
-        confirmLast();
-      }
-      heartbeats.close();
-      confirmations.close();
-      closeStream();
-    }
-  }
-
-  private void confirmLast() {
-    try {
-      confirm();
-    } catch (SQLException | RuntimeException e) {
-      LOG.debug("Cannot confirm the last offset, so the next task repeats some events", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  /** Closes the stream, or waits until the thread that is already closing it has finished. */
-  private void closeStream() {
-    synchronized (closing) {
-      if (isStreamOpen) {
-        isStreamOpen = false;
-        requireNonNull(stream).close();
-      }
+      confirmLast();
+      stop();
     }
   }
 }

@@ -2,7 +2,9 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
 import org.outboxconnect.connect.internal.cdc.pending.UnsettledRows;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -20,6 +22,7 @@ final class Progress {
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
 
   final UnsettledRows unsettled = new UnsettledRows();
+  final Obstacle obstacle = new Obstacle();
 
   final PluginCounters counters = new PluginCounters();
   final LongAdder sessions =
@@ -40,6 +43,7 @@ final class Progress {
    */
   Position sent = Position.NONE;
 
+  private @Nullable Problem streamFault;
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();
 
@@ -60,6 +64,13 @@ final class Progress {
         LOG.warn("Possible gap in {}. See docs/operations/slot-recovery.md", gap);
       }
     }
+    Problem fault = findings.streamFault();
+    if (fault != null && !fault.equals(streamFault)) {
+      LOG.warn(
+          "Reading the events from the table, because the slot cannot be streamed. {}",
+          fault.text());
+    }
+    streamFault = fault;
     warnings = findings.warnings();
     gaps = findings.gaps();
   }

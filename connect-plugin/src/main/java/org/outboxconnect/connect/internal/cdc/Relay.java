@@ -30,6 +30,9 @@ final class Relay {
   private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
 
+  /** The longest wait while the database answers, and its tables could supply the events. */
+  private static final Duration BYPASS_BACKOFF = Duration.ofSeconds(2);
+
   /** Filters the records just before they are added to the gate. */
   interface Admission {
     /**
@@ -122,7 +125,18 @@ final class Relay {
     }
     ConnectException error = describe(failure);
     Duration wait = backoff.compareTo(config.maxBackoff()) < 0 ? backoff : config.maxBackoff();
-    if (Failures.isTransient(failure)) {
+    // On one table, each new session would repeat events.
+    boolean isOwnDefect =
+        !config.isOneTable()
+            && !(failure instanceof ConnectException)
+            && Failures.sqlCause(failure).isEmpty();
+    boolean mayBeBypassed =
+        failed != null && failed.hasOtherSource() && !(failure instanceof Problem.Blocked);
+    boolean isTransient = Failures.isTransient(failure);
+    if (mayBeBypassed && wait.compareTo(BYPASS_BACKOFF) > 0) {
+      wait = BYPASS_BACKOFF;
+    }
+    if (isTransient || isOwnDefect || mayBeBypassed) {
       blockedSince = null;
       backoff = wait.multipliedBy(2);
     } else if (error instanceof Problem.Blocked && !hasBeenBlockedTooLong()) {
@@ -132,7 +146,8 @@ final class Relay {
     }
     String message = String.valueOf(error.getMessage());
     if (!message.equals(lastFailure)) {
-      LOG.warn("Reconnecting to {}. {}", config.address(), message);
+      Throwable unexplained = isTransient || error instanceof Problem.Blocked ? null : failure;
+      LOG.warn("Reconnecting to %s. %s".formatted(config.address(), message), unexplained);
       lastFailure = message;
     }
     nextAttempt = ticker.nanos() + wait.toNanos();

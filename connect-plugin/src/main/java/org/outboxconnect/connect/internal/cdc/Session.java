@@ -5,20 +5,20 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Optional;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.hold.HeldSince;
+import org.outboxconnect.connect.internal.cdc.pending.Bypass;
+import org.outboxconnect.connect.internal.cdc.pending.Lateness;
 import org.outboxconnect.connect.internal.cdc.pending.TableThenSlot;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.read.FilteredStream;
-import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
 import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
@@ -28,31 +28,46 @@ import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams the slot from one PostgreSQL server. A session begins when the CDC task connects, and
- * ends at the first failure or when the task stops. After a failover, the next session may reach
- * another server at the same address. Nothing that a session has learned about its server is
- * therefore carried over to the next session.
+ * Relays the outboxes of the full installation from one PostgreSQL server. A session begins when
+ * the CDC task connects, and ends at the first failure or when the task stops. After a failover,
+ * the next session may reach another server at the same address. Nothing that a session has learned
+ * about its server is therefore carried over to the next session.
+ *
+ * <p>While Kafka is stalled, Connect does not poll the task. Without a stream, the server then ends
+ * the idle connection, and a new session continues with the rows that are still waiting.
  */
-final class Session implements SlotSession {
+final class Session extends StreamingSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
-  private final String id = UUID.randomUUID().toString();
-  private final TaskServices services;
-  private final CdcConfig config;
+  private enum State {
+    /** The slot is streamed. While it lags, {@link Bypass} lets the tables supply the events. */
+    STREAMING,
+
+    /** The stream keeps failing. The tables supply the events until its next attempt is due. */
+    RESTING,
+
+    /**
+     * The slot or the publication is broken. The tables supply the events, and the session creates
+     * the slot again, unless an operator has dropped it for good. It does so only after Kafka has
+     * acknowledged a heartbeat that follows the backlog, because an earlier slot would retain WAL,
+     * and could be invalidated again.
+     */
+    BROKEN
+  }
+
   private final Progress progress;
   private final CdcStore store;
   private final Heartbeats heartbeats;
-  private final BackgroundJob checks;
-  private final BackgroundJob confirmations;
-  private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
+  private final BackgroundJob repairs;
+  private final Bypass bypass;
+  private final long startNanos;
+  private volatile State state;
   private volatile Findings findings;
-  private volatile boolean mayConfirm;
 
   /**
    * Whether the last periodic check of the database was skipped because it could not get a lock.
@@ -62,14 +77,12 @@ final class Session implements SlotSession {
   private volatile boolean isCheckSkipped;
 
   private boolean isHeartbeatSkipped;
-  private volatile List<Baseline> baselines = List.of();
-  private @Nullable Records records;
+  private @Nullable Receipt lastHeartbeat;
+  private @Nullable TableThenSlot records;
   private volatile @Nullable Dispatcher dispatcher;
 
   /**
-   * Checks the database, and returns a session that streams the slot. If the slot or the
-   * publication is broken and the rows can be read from their tables instead, the result is a
-   * {@link TableSession}.
+   * Checks the database, and returns a session that has yet to be started.
    *
    * @param store a new connection to the database. The session closes it, and so does this method
    *     if it throws
@@ -79,15 +92,17 @@ final class Session implements SlotSession {
     try {
       Findings findings = store.register();
       if (findings.streamFault() != null) {
-        // Check again as the only reader. If "outboxctl install" has just repaired the slot, a
-        // TableSession would discard its new baselines, and report a gap that does not exist.
+        // Check again as the only reader. If "outboxctl install" has just repaired the slot, the
+        // session would discard its new baselines, and report a gap that does not exist.
         store.pendingRows().becomeReader();
         findings = store.register();
       }
-      opened =
-          findings.streamFault() == null
-              ? new Session(services, store, findings)
-              : new TableSession(services, store, findings);
+      Problem fault = findings.streamFault();
+      List<Baseline> baselines = store.pendingRows().baselines(fault == null);
+      if (fault != null && baselines.isEmpty()) {
+        throw new Problem.Blocked(fault);
+      }
+      opened = new Session(services, store, findings, baselines);
     } finally {
       if (opened == null) {
         store.close();
@@ -96,48 +111,55 @@ final class Session implements SlotSession {
     return opened;
   }
 
-  private Session(TaskServices services, CdcStore store, Findings findings) {
+  private Session(
+      TaskServices services, CdcStore store, Findings findings, List<Baseline> baselines) {
+    super(services);
+    this.state = findings.streamFault() == null ? State.STREAMING : State.BROKEN;
     this.findings = findings;
-    this.services = services;
-    this.config = services.config();
     this.progress = services.progress();
     this.store = store;
     this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
-    this.checks = new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
-    this.confirmations =
-        new BackgroundJob(services.threads().apply("outbox-confirm-" + config.slot()));
+    this.startNanos = services.ticker().nanos();
+    this.repairs = background("repair");
+    this.bypass = new Bypass(baselines, store, config, services.ticker());
+  }
+
+  @Override
+  public void start() throws SQLException {
+    Optional<String> obstacle = progress.obstacle.lasting();
+    if (state == State.STREAMING
+        && obstacle.isPresent()
+        && bypass.begin(obstacle.get())
+        && progress.obstacle.mustRest()) {
+      state = State.RESTING;
+    }
+    FilteredStream changes = state == State.STREAMING ? stream() : withoutStream();
+    records =
+        new TableThenSlot(bypass, changes, store, progress.unsettled, config, services.ticker());
   }
 
   /** Decides where to resume, and starts streaming. */
-  @Override
-  public void start() throws SQLException {
+  private FilteredStream stream() throws SQLException {
     // Throw if the slot is in use, before this session takes the held events from another task.
     store.slot().idlePosition();
-    baselines = store.pendingRows().baselines(true);
     Slot slot = new Slot(store.slot(), config);
     Position stored = services.storedOffset().get();
     Slot.Delivered delivered =
         slot.verify(services.parking() == null ? stored : unlessHeldEventsDiffer(stored, slot));
     long startLsn = store.slot().idlePosition();
     dispatcher = new Dispatcher(services, store, id);
-    Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
-    ChangeStream changes = store.stream(origin);
-    stream.set(changes);
+    ChangeStream changes = store.stream(origin(startLsn));
+    noteStream(changes, startLsn);
     store.onShutdown(this::closeStream);
-    records =
-        new TableThenSlot(
-            baselines,
-            new FilteredStream(store, config, changes, origin, delivered, baselines),
-            store,
-            progress.unsettled,
-            config,
-            services.ticker());
-    mayConfirm = true;
-    LOG.info(
-        "Streaming slot [{}] of {} from LSN {}",
-        config.slot(),
-        config.address(),
-        PgOutput.lsnText(startLsn));
+    return new FilteredStream(
+        store, config, changes, origin(startLsn), delivered, bypass.baselines());
+  }
+
+  /** Reports undone commits, because this session's records replace the offset that shows them. */
+  private @Nullable FilteredStream withoutStream() throws SQLException {
+    dispatcher = new Dispatcher(services, store, id);
+    new Slot(store.slot(), config).reportUndone(services.storedOffset().get());
+    return null;
   }
 
   /**
@@ -175,56 +197,99 @@ final class Session implements SlotSession {
   }
 
   /**
-   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records
-   * to the task's send queue, the {@code SendGate}, and calls {@link #sent}. Only this method
-   * requests heartbeats, so none are written while Connect does not poll the task.
+   * Returns the next records, and requests a heartbeat if one is due. Only this method requests
+   * heartbeats, so none are written while Connect does not poll the task.
    */
   @Override
-  public List<SourceRecord> poll() throws SQLException, InterruptedException {
-    store.throwIfShutDown();
-    checks.throwIfFailed();
-    confirmations.throwIfFailed();
+  List<SourceRecord> next() throws SQLException, InterruptedException {
+    TableThenSlot source = requireNonNull(records);
+    repairs.throwIfFailed();
+    if (lastHeartbeat != null && lastHeartbeat.isAcknowledgedWithHeartbeats()) {
+      lastHeartbeat = null;
+      tablesAreDelivered();
+    }
     if (heartbeats.isDue()) {
       long acknowledgedMicros = heartbeats.begin();
       checks.request(() -> heartbeat(acknowledgedMicros));
     }
-    try {
-      return requireNonNull(dispatcher).next(requireNonNull(records), findings);
-    } catch (RuntimeException e) {
-      // A shutdown of the server closes the stream, which may have caused this exception. If so,
-      // report the shutdown instead.
-      store.throwIfShutDown();
-      throw e;
+    List<SourceRecord> next = requireNonNull(dispatcher).next(source, findings);
+    if (bypass.hasStreamCaughtUp()) {
+      progress.obstacle.clear();
+    }
+    return next;
+  }
+
+  /** Turns to the slot, now that Kafka has acknowledged a complete pass over the tables. */
+  private void tablesAreDelivered() throws SQLException {
+    if (state == State.BROKEN) {
+      repairs.request(this::repair);
+    } else if (services.ticker().nanos() - startNanos >= progress.obstacle.rest().toNanos()
+        && !store.slot().isInUse()) {
+      progress.obstacle.rested();
+      throw new RetriableException("The slot is tried again");
     }
   }
 
   @Override
+  void throwIfShutDown() throws SQLException {
+    store.throwIfShutDown();
+  }
+
+  @Override
   public void sent(List<SourceRecord> polled, Receipt receipt) {
+    if (state != State.STREAMING
+        && lastHeartbeat == null
+        && polled.stream().anyMatch(ChangeEvents::isHeartbeat)) {
+      lastHeartbeat = receipt;
+    }
     if (services.gate().tracksOutcomes()) {
       heartbeats.sent(polled, receipt);
     }
     requireNonNull(dispatcher).sent(polled, receipt);
   }
 
-  /** Checks the database, and writes a heartbeat unless a lock has prevented the check. */
-  private void heartbeat(long acknowledgedMicros) throws SQLException {
-    isCheckSkipped = !store.runUnlessLocked(this::check);
-    logSkipping(
-        isCheckSkipped
-            || !store.runUnlessLocked(() -> store.writeHeartbeat(findings, acknowledgedMicros)));
+  private void repair() {
+    try {
+      if (store.pendingRows().repairSlot()) {
+        throw new RetriableException("The slot has been created");
+      }
+    } catch (SQLException e) {
+      LOG.warn(
+          "Cannot create slot [{}], so its events are still read from the table: {}",
+          config.slot(),
+          Problem.of(e, config).cause());
+    }
   }
 
+  /** Checks the database, and writes a heartbeat unless a lock has prevented the check. */
+  private void heartbeat(long acknowledgedMicros) throws SQLException {
+    if (!services.gate().tracksOutcomes()) {
+      heartbeats.stored(services.storedOffset().get());
+    }
+    isCheckSkipped = !store.runUnlessLocked(this::check);
+    logSkipping(isCheckSkipped || !store.runUnlessLocked(() -> writeHeartbeat(acknowledgedMicros)));
+  }
+
+  private void writeHeartbeat(long acknowledgedMicros) throws SQLException {
+    long before = store.slot().endOfWal();
+    store.writeHeartbeat(findings, acknowledgedMicros);
+    if (state == State.STREAMING) {
+      bypass.lateness.await(new Lateness.Written(before, store.slot().flushedLsn()));
+    }
+  }
+
+  /** Throws, and so ends the session, if the slot has broken or was repaired. */
   private void check() throws SQLException {
     Findings checked = store.register();
     Problem fault = checked.streamFault();
-    if (fault != null) {
+    if (fault != null && state != State.BROKEN) {
       throw new RetriableException("The slot cannot be streamed any more. " + fault.text());
+    } else if (fault == null && state == State.BROKEN) {
+      throw new RetriableException("The slot can be streamed again");
     }
     findings = checked;
     progress.report(checked);
-    if (!store.pendingRows().baselines(true).equals(baselines)) {
-      throw new RetriableException("The baselines of the slot's outboxes have changed");
-    }
+    bypass.noteStored(store.pendingRows().baselines(fault == null));
   }
 
   private void logSkipping(boolean isSkipped) {
@@ -249,41 +314,38 @@ final class Session implements SlotSession {
     requireNonNull(dispatcher).park(record, culprit);
   }
 
+  /** Confirms the offset as far as the rows before it are settled. */
   @Override
-  public void commit() {
-    confirmations.request(this::confirm);
-  }
-
-  /**
-   * Confirms to the slot the offset that Connect has stored, as far as the rows before it are
-   * settled, but only if this session has created that offset. An earlier session may have been
-   * connected to another server, so its offset may not be a position in this server's WAL.
-   */
-  private synchronized void confirm() throws SQLException, InterruptedException {
-    Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
-    ChangeStream current = stream.get();
-    if (mayConfirm && !isCheckSkipped && current != null && stored.isFromSession(id)) {
-      Position settled = requireNonNull(dispatcher).confirmable(stored, id);
-      if (!store.runUnlessLocked(() -> store.slot().recordConfirmation(settled.commitLsn()))) {
-        LOG.debug("Slot [{}] is not confirmed, because a table is locked", config.slot());
-        return;
-      }
-      current.confirm(settled);
-      if (!services.gate().tracksOutcomes()) {
-        heartbeats.stored(stored);
-      }
+  void confirm(Position stored, ChangeStream open) throws SQLException, InterruptedException {
+    if (isCheckSkipped) {
+      return;
+    }
+    Position settled = requireNonNull(dispatcher).confirmable(stored, id);
+    if (store.runUnlessLocked(() -> store.slot().recordConfirmation(settled.commitLsn()))) {
+      open.confirm(settled);
+    } else {
+      LOG.debug("Slot [{}] is not confirmed, because a table is locked", config.slot());
     }
   }
 
   @Override
+  public boolean hasOtherSource() {
+    return state == State.STREAMING && bypass.isPossible();
+  }
+
+  @Override
   public void abort(Exception failure) {
-    mayConfirm = false;
     try (store) {
-      boolean isUndecodable =
-          Failures.isUndecodable(failure)
-              || (failure instanceof SlotStore.InactiveSlotException && streamEndedUndecodable());
+      boolean isUnreadable =
+          Failures.isUnreadable(failure)
+              || (failure instanceof SlotStore.InactiveSlotException && streamEndedUnreadable());
       stop();
-      if (isUndecodable) {
+      if (state == State.STREAMING) {
+        progress.obstacle.failed(failure, services.ticker().nanos());
+      } else if (state == State.BROKEN) {
+        progress.obstacle.clear();
+      }
+      if (isUnreadable && state == State.STREAMING) {
         store.slot().recordUndecodable();
       }
     } catch (SQLException e) {
@@ -296,8 +358,8 @@ final class Session implements SlotSession {
    * decode the slot's WAL. The wait is needed because a query can find the slot inactive before the
    * stream has reported the error that ended it.
    */
-  private boolean streamEndedUndecodable() {
-    ChangeStream ended = stream.get();
+  private boolean streamEndedUnreadable() {
+    ChangeStream ended = openStream();
     long deadline = services.ticker().nanos() + Duration.ofSeconds(2).toNanos();
     try {
       while (ended != null && services.ticker().nanos() - deadline < 0) {
@@ -306,7 +368,7 @@ final class Session implements SlotSession {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (SQLException | RuntimeException e) {
-      return Failures.isUndecodable(e);
+      return Failures.isUnreadable(e);
     }
     return false;
   }
@@ -324,36 +386,12 @@ final class Session implements SlotSession {
     }
   }
 
-  private void confirmLast() {
-    try {
-      confirm();
-    } catch (SQLException | RuntimeException e) {
-      LOG.debug("Cannot confirm the last offset; the next session will", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void stop() {
-    checks.close();
-    confirmations.close();
+  @Override
+  void stop() {
+    repairs.close();
     if (dispatcher != null) {
       dispatcher.stop();
     }
-    closeStream();
-  }
-
-  /**
-   * Closes the stream. If another thread is already closing the stream, this method waits until
-   * that thread has finished. The next session therefore never reads the slot while this stream is
-   * still open.
-   */
-  private void closeStream() {
-    synchronized (stream) {
-      ChangeStream current = stream.getAndSet(null);
-      if (current != null) {
-        current.close();
-      }
-    }
+    super.stop();
   }
 }

@@ -35,6 +35,11 @@ interface SlotSession extends AutoCloseable {
   /** Confirms the stored offset in the background. Call it when Connect has stored offsets. */
   void commit();
 
+  /** Whether a later session can read the tables if this session's failure repeats. */
+  default boolean hasOtherSource() {
+    return false;
+  }
+
   /** Ends the session after a failure, without confirming any further offset. */
   void abort(Exception failure);
 

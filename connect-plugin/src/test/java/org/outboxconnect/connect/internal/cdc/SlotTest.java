@@ -137,6 +137,14 @@ class SlotTest {
     public void recordUndecodable() {}
 
     @Override
+    public void reportObstacle(String reason) {}
+
+    @Override
+    public boolean isInUse() {
+      return false;
+    }
+
+    @Override
     public void reportGap(String reason) {
       gaps.add(reason);
     }

@@ -186,6 +186,7 @@ class TableRowsIT {
   void should_read_only_the_rows_of_a_page_from_a_table_without_statistics() throws Exception {
     database.run("ALTER TABLE outbox SET (autovacuum_enabled = off)");
     database.dropSlots();
+    database.run("ALTER TABLE outbox DISABLE TRIGGER outbox_order"); // It reads the rows too.
     database.write("outbox_write", 1, 30_000);
     String read =
         "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'outbox'";

@@ -103,7 +103,7 @@ class ExplicitTopicsIT {
     for (String call :
         List.of(
             "write%s('%s', 'k', 'E', '{\"b\":1.0, \"a\":null}'%s)",
-            "emit_bytes%s('%s', 'k', 'E', '\\x00ff'%s)", "append_tombstone%s('%s', 'k', 'E'%s)")) {
+            "write_bytes%s('%s', 'k', 'E', '\\x00ff'%s)", "append_tombstone%s('%s', 'k', 'E'%s)")) {
       PIPELINE.run(
           "SELECT outbox_" + call.formatted("", prefix, ""),
           "SELECT outbox_"

@@ -229,7 +229,8 @@ public final class Holding {
 
   private List<SourceRecord> sort(List<SourceRecord> records)
       throws SQLException, InterruptedException {
-    Sorter.Sorted batch = sorter.sort(records, !hasCaughtUp);
+    Sorter.Sorted batch =
+        sorter.sort(records, !hasCaughtUp, records.stream().anyMatch(this::mayBeRepeat));
     if (!batch.hasStored()) {
       return handOver(batch);
     }
@@ -263,6 +264,13 @@ public final class Holding {
     state = READY;
     hasCaughtUp = hasCaughtUp || batch.sendable().stream().anyMatch(this::isNewHeartbeat);
     return batch.sendable();
+  }
+
+  /** A session that has caught up through the tables can still get such a change afterwards. */
+  private boolean mayBeRepeat(SourceRecord record) {
+    return record instanceof CdcEvent event
+        && event.source() == CdcEvent.Source.SLOT
+        && Position.of(record).lsn() < walEndAtStart;
   }
 
   private boolean isNewHeartbeat(SourceRecord record) {

@@ -62,16 +62,15 @@ final class Sorter {
    * @param isPassAhead whether the session is still catching up. A session is one connection to the
    *     slot. It has caught up when it has read everything that earlier sessions can have read, and
    *     only then does it begin to send held events
+   * @param mayRepeat whether an earlier session can have read one of the records from the slot
    */
-  Sorted sort(List<SourceRecord> records, boolean isPassAhead) throws SQLException {
+  Sorted sort(List<SourceRecord> records, boolean isPassAhead, boolean mayRepeat)
+      throws SQLException {
     List<@Nullable CdcEvent> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(CdcEvent.insertOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
-    // Look for discarded events only until the session has caught up. An operator can discard only
-    // a held event, so a discarded event in this batch must be one that an earlier session has read
-    // and stored. Once this session has caught up, the slot redelivers no more of those events.
-    Map<UUID, List<HeldStore.Discard>> discards =
-        isPassAhead ? tables.discardsOf(events) : Map.of();
+    // An operator can discard only a held event, so an earlier session must have read it.
+    Map<UUID, List<HeldStore.Discard>> discards = mayRepeat ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
     List<SourceRecord> sendable = new ArrayList<>(records.size());
     for (int i = 0; i < records.size(); i++) {

@@ -33,6 +33,11 @@ final class TablePass {
     return tables.stream().anyMatch(TableRows::isInPass);
   }
 
+  /** Whether all writers have ended that were open when this instance was created. */
+  boolean hasOutlivedFirstWriters() {
+    return tables.stream().allMatch(TableRows::hasOutlivedFirstWriters);
+  }
+
   void begin() {
     tables.forEach(TableRows::beginPass);
   }

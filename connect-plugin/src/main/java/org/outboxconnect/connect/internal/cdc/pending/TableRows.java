@@ -49,6 +49,10 @@ final class TableRows {
     return !isInPass && scan.isComplete(baseline.position());
   }
 
+  boolean hasOutlivedFirstWriters() {
+    return scan.completeUntil() > Long.MIN_VALUE;
+  }
+
   /** Whether rows have been found, but not returned. */
   boolean hasFoundRows() {
     return !found.isEmpty();

@@ -42,7 +42,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *   <li>Changes up to a baseline are dropped if the table has supplied their events.
  * </ol>
  *
- * <p>A second slot on the same tables has no baselines, so all of its changes pass.
+ * <p>An infinite baseline lets the table supply all rows, with or without a stream; see {@link
+ * Bypass}. A second slot on the same tables has no baselines, so all of its changes pass.
  */
 public final class TableThenSlot implements Records {
 
@@ -60,15 +61,16 @@ public final class TableThenSlot implements Records {
     READ_TABLES
   }
 
-  private final List<Baseline> baselines;
-  private final Map<String, Baseline> baselineOf = new HashMap<>();
-  private final Map<String, MissedRows> missed = new LinkedHashMap<>();
+  /** How long a session without a stream waits after a pass that has found no row. */
+  private static final long IDLE_MILLIS = 50;
+
+  private final Bypass bypass;
   private final boolean isShard;
   private final CdcStore store;
-  private final FilteredStream slot;
-  private final TablePass pass;
+  private final @Nullable FilteredStream slot;
   private final UnsettledRows unsettled;
-  private final ChangeInspector inspector;
+  private final ChangeInspector inspector = new ChangeInspector();
+  private final TableHeartbeats heartbeats;
   private final Duration sweepInterval;
   private final Ticker ticker;
 
@@ -76,32 +78,46 @@ public final class TableThenSlot implements Records {
   private final int backlogBatch;
 
   private final List<SourceRecord> buffer = new ArrayList<>();
-  private Step step = Step.READ_TABLES;
+  private final Map<String, Baseline> baselineOf = new LinkedHashMap<>();
+  private final Map<String, MissedRows> missed = new LinkedHashMap<>();
+  private List<Baseline> baselines;
+  private TablePass pass;
+  private Step step;
   private Position previous;
+  private boolean hasFoundRows;
   private long streamedLsn;
   private long nextSweepNanos;
   private @Nullable Long checkedPublication;
 
   public TableThenSlot(
-      List<Baseline> baselines,
-      FilteredStream slot,
+      Bypass bypass,
+      @Nullable FilteredStream slot,
       CdcStore store,
       UnsettledRows unsettled,
       CdcConfig config,
       Ticker ticker)
       throws SQLException {
-    this.baselines = baselines;
+    this.bypass = bypass;
     this.isShard = store.isShard();
     this.store = store;
     this.slot = slot;
-    this.pass = new TablePass(baselines, store, unsettled, ticker);
     this.unsettled = unsettled;
-    this.inspector = new ChangeInspector();
+    this.heartbeats = new TableHeartbeats(store.slot(), config, ticker);
     this.sweepInterval = config.heartbeatInterval();
     this.ticker = ticker;
     this.backlogBatch = config.batchRecords() / 4;
-    this.previous = slot.start();
+    this.previous =
+        slot == null ? Position.NONE.from(TableHeartbeats.origin(config)) : slot.start();
     this.nextSweepNanos = ticker.nanos();
+    startAtBaselines();
+  }
+
+  /** Begins to read the tables up to the current baselines, before any buffered change is sent. */
+  private void startAtBaselines() {
+    baselines = bypass.baselines();
+    pass = new TablePass(baselines, store, unsettled, ticker);
+    step = Step.AWAIT_COMMITS;
+    missed.clear();
     for (Baseline baseline : baselines) {
       String name = baseline.outbox().plainName();
       baselineOf.put(name, baseline);
@@ -113,6 +129,9 @@ public final class TableThenSlot implements Records {
 
   @Override
   public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
+    if (bypass.mayBeOutdated()) {
+      var unused = store.runUnlessLocked(bypass::verify);
+    }
     if (step == Step.READ_SLOT) {
       readSlot(outboxes);
       step = Step.AWAIT_COMMITS;
@@ -122,17 +141,43 @@ public final class TableThenSlot implements Records {
         ticker.sleep(1);
         return List.of();
       }
+      heartbeats.beforePass(bypass.isAheadOfStream());
       pass.begin();
+      hasFoundRows = false;
       step = Step.READ_TABLES;
     }
     List<SourceRecord> rows = pass.next(previous);
+    hasFoundRows |= !rows.isEmpty();
     if (!rows.isEmpty() || pass.isRunning()) {
       return rows;
     }
+    Optional<SourceRecord> heartbeat = heartbeats.afterPass();
+    if (heartbeat.isPresent()) {
+      previous = Position.of(heartbeat.get());
+      return List.of(heartbeat.get());
+    }
     step = Step.READ_SLOT;
+    return nextChanges();
+  }
+
+  private List<SourceRecord> nextChanges() throws SQLException {
     int count = countToSend();
     var unused = store.runUnlessLocked(() -> searchMissedRows(count == buffer.size()));
-    return mustReadAhead() ? List.of() : take(count);
+    long lastCommitMicros =
+        buffer.isEmpty() ? 0 : Position.of(buffer.get(buffer.size() - 1)).commitMicros();
+    List<SourceRecord> changes = mustReadAhead() ? List.of() : take(count);
+    Optional<Lateness.Written> late = bypass.lateness.lateHeartbeat();
+    if (late.isPresent()) {
+      unused = store.runUnlessLocked(() -> bypass.streamIsLate(late.get().afterLsn()));
+    } else if (lastCommitMicros != 0 && bypass.awaitsStream()) {
+      unused =
+          store.runUnlessLocked(
+              () -> bypass.streamed(lastCommitMicros, pass.hasOutlivedFirstWriters()));
+    }
+    if (!bypass.baselines().equals(baselines)) {
+      startAtBaselines();
+    }
+    return changes;
   }
 
   /**
@@ -159,7 +204,13 @@ public final class TableThenSlot implements Records {
   }
 
   private void readSlot(Set<String> outboxes) throws SQLException, InterruptedException {
+    if (slot == null) {
+      ticker.sleep(hasFoundRows ? 0 : IDLE_MILLIS);
+      return;
+    }
+    long start = ticker.nanos();
     FilteredStream.Batch batch = slot.poll(outboxes);
+    long waitedNanos = ticker.nanos() - start;
     List<SourceRecord> changes = batch.records();
     for (SourceRecord change : changes) {
       streamedLsn = Math.max(streamedLsn, Position.of(change).lsn());
@@ -171,6 +222,7 @@ public final class TableThenSlot implements Records {
       rows.arrived(keysOf(eventsOf(name, delivered)));
       rows.arrived(keysOf(eventsOf(name, changes)));
     });
+    bypass.lateness.polled(waitedNanos, streamedLsn);
   }
 
   /**
@@ -216,7 +268,7 @@ public final class TableThenSlot implements Records {
    * checked, because a table is locked.
    */
   private boolean isPublicationUnchanged() throws SQLException {
-    if (buffer.isEmpty() || isCompleteWithoutQuery()) {
+    if (slot == null || buffer.isEmpty() || isCompleteWithoutQuery(slot)) {
       return true;
     }
     long version = slot.moment().publishedTables();
@@ -230,6 +282,9 @@ public final class TableThenSlot implements Records {
         throw new RetriableException("The publication or the slot has changed");
       }
       checkedPublication = version;
+      if (bypass.isPartlyOn()) {
+        startAtBaselines(); // The slot may lack rows of the writers that are open now.
+      }
     });
   }
 
@@ -238,10 +293,10 @@ public final class TableThenSlot implements Records {
    * that the server has left out would have caused a gap in the positions. That reasoning fails for
    * a shard, whose positions include other shards' rows, and for a change that the reader drops.
    */
-  private boolean isCompleteWithoutQuery() {
+  private boolean isCompleteWithoutQuery(FilteredStream stream) {
     return checkedPublication != null
         && !isShard
-        && !slot.mayHaveDroppedChanges()
+        && !stream.mayHaveDroppedChanges()
         && buffer.stream().allMatch(this::followsWithoutGap);
   }
 
@@ -329,7 +384,7 @@ public final class TableThenSlot implements Records {
             .filter(event ->
                 switch (requireNonNull(states.get(event.rowKey()))) {
                   case DONE -> true;
-                  case HELD_FROM_SLOT -> false;
+                  case HELD_FROM_SLOT, REMOVED -> false;
                   case GONE -> event.isTransient();
                   case IN_TABLE, IN_SLOT -> sent.contains(event.rowKey());
                 })

@@ -30,9 +30,13 @@ public final class CdcConnection implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  /** How long the server waits for a worker that may be frozen, before it ends the connection. */
+  private static final Duration FROZEN_AFTER = Duration.ofSeconds(20);
+
   private static final String LOCK_TIMEOUT = "10s";
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
+          .endingIfStuck(FROZEN_AFTER)
           .with("row_security", "off")
           .with("lock_timeout", LOCK_TIMEOUT)
           .with("jit", "off")
@@ -125,6 +129,14 @@ public final class CdcConnection implements AutoCloseable {
 
   public long senderTimeoutMillis() throws SQLException {
     return senderTimeoutMillis(connection);
+  }
+
+  /**
+   * Makes the server also end this connection if it is idle, so that a frozen worker loses its
+   * locks.
+   */
+  void endIfIdle() throws SQLException {
+    run("SELECT set_config('idle_session_timeout', ?, false)", FROZEN_AFTER.toMillis() + "ms");
   }
 
   public int major() throws SQLException {

@@ -1,7 +1,5 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
-import static java.util.Objects.requireNonNullElse;
-
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ColumnType;
+import org.outboxconnect.connect.internal.cdc.change.RoutedColumns;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -56,22 +56,24 @@ public final class DatabaseCheck {
         SELECT FROM pg_publication_tables WHERE (pubname, schemaname, tablename) = (publication_name::name, nspname, relname)))
       """;
 
+  /** Lists a table's columns with their types. A query returns a domain as its base type. */
+  private static final String COLUMN_TYPES =
+      """
+      SELECT attname, coalesce(nullif(typbasetype, 0), atttypid)::int FROM pg_attribute
+      JOIN pg_type AS type ON type.oid = atttypid JOIN pg_class AS class ON class.oid = attrelid
+      JOIN pg_namespace AS namespace ON namespace.oid = relnamespace WHERE nspname || '.' || relname = ?
+      """;
+
   private static final String IS_TWO_PHASE =
       """
       SELECT EXISTS (SELECT FROM pg_replication_slots
         WHERE slot_name = ?::name AND database = current_database() AND two_phase AND wal_status <> 'lost')
       """;
 
-  /** The migration that gives the table the order of commits. */
-  private static final int OLDEST_SCHEMA = 40;
+  /** The migration that lets the table take the slot's place. */
+  private static final int OLDEST_SCHEMA = 41;
 
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
-
-  /**
-   * Describes a fault that has ended before {@code outbox_cdc_check} could describe it. Slots are
-   * not transactional, so one can become ready during that call.
-   */
-  private static final String JUST_ENDED = "the slot or the publication was still being set up";
 
   /** What prevents all delivery. */
   public final List<Problem> problems = new ArrayList<>();
@@ -110,7 +112,7 @@ public final class DatabaseCheck {
           .query(
               "SELECT kind, detail FROM %s.outbox_cdc_check(?::text, ?::text)"
                   .formatted(installation),
-              row -> Map.entry(row.getString(1), requireNonNullElse(row.getString(2), JUST_ENDED)),
+              row -> Map.entry(row.getString(1), row.getString(2)),
               config.slot(),
               config.publication())
           .forEach(finding -> findings.add(installation, finding.getKey(), finding.getValue()));
@@ -133,6 +135,16 @@ public final class DatabaseCheck {
       findings.problems.add(twoPhase(config, remedy.formatted(config.slot())));
     }
     return findings;
+  }
+
+  /** Finds the routed columns of an outbox whose values only Debezium can convert. */
+  public static List<Problem> routingProblems(
+      CdcConnection database, CdcConfig config, String outbox) throws SQLException {
+    Map<String, ColumnType> types = new HashMap<>();
+    database
+        .query(COLUMN_TYPES, row -> Map.entry(row.getString(1), row.getInt(2)), outbox)
+        .forEach(column -> types.put(column.getKey(), ColumnType.withOid(column.getValue())));
+    return RoutedColumns.problems(config, outbox, types);
   }
 
   /** Describes a slot that streams a prepared transaction, whatever its reader asks for. */
@@ -201,7 +213,8 @@ public final class DatabaseCheck {
               "the outbox in schema %s is older than V%d, so its events wait"
                   .formatted(installation, OLDEST_SCHEMA),
               "run outboxctl install"));
-    } else if (!database.mayCall(installation, "outbox_cdc_waiting")) {
+    } else if (!database.mayCall(installation, "outbox_cdc_settle")
+        || !database.mayCall(installation, "outbox_cdc_bypass")) {
       problems.add(
           0,
           new Problem(

@@ -41,6 +41,11 @@ public final class Failures {
     return String.valueOf(failure.getMessage()).contains("has been invalidated by PostgreSQL");
   }
 
+  /** Whether the slot can never be read beyond its position. */
+  public static boolean isUnreadable(Throwable failure) {
+    return isUndecodable(failure) || lacksWal(failure);
+  }
+
   /** Whether the server lacks a WAL file that the slot needs. */
   public static boolean lacksWal(Throwable failure) {
     return sqlCause(failure).filter(sql -> "58P01".equals(sql.getSQLState())).isPresent();

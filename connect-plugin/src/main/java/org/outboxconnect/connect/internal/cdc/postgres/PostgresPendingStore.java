@@ -36,14 +36,6 @@ final class PostgresPendingStore implements PendingStore {
 
   private static final int PAGE_ROWS = 2_000;
 
-  /**
-   * How long the connection of the only reader may be silent. The server then ends it, so that a
-   * frozen worker gives up its lock.
-   */
-  private static final String FROZEN_AFTER = "25s";
-
-  private static final String END_IF_FROZEN = "SELECT set_config('idle_session_timeout', ?, false)";
-
   /** Takes the same lock as {@code outbox_cdc_baselines}, until the connection ends. */
   private static final String TRY_READER_LOCK =
       "SELECT pg_try_advisory_lock(hashtextextended('org.outboxconnect.cdc.' || ?::text, 0))";
@@ -64,6 +56,7 @@ final class PostgresPendingStore implements PendingStore {
   private final PostgresRows rows;
   private final CdcConfig config;
   private volatile List<String> installations = List.of();
+  private volatile List<OutboxName> outboxes = List.of();
 
   PostgresPendingStore(CdcConnection database, PostgresRows rows, CdcConfig config) {
     this.database = database;
@@ -73,7 +66,7 @@ final class PostgresPendingStore implements PendingStore {
 
   @Override
   public void becomeReader() throws SQLException {
-    database.run(END_IF_FROZEN, FROZEN_AFTER);
+    database.endIfIdle();
     if (!database.one(TRY_READER_LOCK, row -> row.getBoolean(1), config.slot())) {
       throw new SQLException(
           "Another task reads the outboxes of slot \"%s\".".formatted(config.slot()),
@@ -98,8 +91,9 @@ final class PostgresPendingStore implements PendingStore {
             ? List.of()
             : found.stream().map(Optional::orElseThrow).toList();
     if (installations.isEmpty() && !baselines.isEmpty()) {
-      database.run(END_IF_FROZEN, FROZEN_AFTER);
+      database.endIfIdle();
     }
+    outboxes = baselines.stream().map(Baseline::outbox).toList();
     installations =
         baselines.stream().map(each -> each.outbox().installation()).distinct().toList();
     return baselines;
@@ -113,6 +107,30 @@ final class PostgresPendingStore implements PendingStore {
     }
     long position = row.getObject(3) == null ? Baseline.INFINITE : row.getLong(3);
     return new Baseline(new OutboxName(installation, row.getString(1), row.getString(2)), position);
+  }
+
+  @Override
+  public boolean mayBypassSlot() throws SQLException {
+    for (OutboxName outbox : outboxes) {
+      if (!DatabaseCheck.routingProblems(database, config, outbox.plainName()).isEmpty()) {
+        return false;
+      }
+    }
+    for (String installation : installations) {
+      String call = "SELECT %s.outbox_cdc_may_bypass(?::text)".formatted(installation);
+      if (!database.one(call, row -> row.getBoolean(1), config.slot())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void bypassSlot(boolean isOn) throws SQLException {
+    for (String installation : installations) {
+      database.run(
+          "SELECT %s.outbox_cdc_bypass(?::text, ?)".formatted(installation), config.slot(), isOn);
+    }
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
@@ -57,6 +58,13 @@ final class PostgresSlotStore implements SlotStore {
   /** The SQLSTATEs with which a managed server can refuse {@code pg_control_checkpoint}. */
   private static final String UNAVAILABLE = "42501|0A000";
 
+  /**
+   * Every event waits for the search, which only spares duplicates unless exactly-once is required.
+   */
+  private static final String MAX_PEEK_TIME = "10s";
+
+  private static final String LIMIT_TIME = "SELECT set_config('statement_timeout', ?, false)";
+
   private record Peek(int messages, boolean found) {}
 
   private final CdcConnection database;
@@ -93,6 +101,11 @@ final class PostgresSlotStore implements SlotStore {
     return idlePosition(database, config);
   }
 
+  @Override
+  public boolean isInUse() throws SQLException {
+    return database.one(ServerWatch.IS_ACTIVE, row -> row.getBoolean(1), config.slot());
+  }
+
   /** Returns the slot's confirmed LSN, and throws if another process is reading the slot. */
   static long idlePosition(CdcConnection database, CdcConfig config) throws SQLException {
     List<Long> position =
@@ -113,7 +126,14 @@ final class PostgresSlotStore implements SlotStore {
   public boolean contains(Position offset) throws SQLException {
     // Whether a transaction that has only logical decoding messages counts depends on the reader
     // that has created the offset.
-    return database.whileDecoding(() -> contains(offset, false) || contains(offset, true));
+    database.run(LIMIT_TIME, config.requiresExactlyOnce() ? "0" : MAX_PEEK_TIME);
+    try {
+      return database.whileDecoding(() -> contains(offset, false) || contains(offset, true));
+    } finally {
+      if (!database.jdbc().isClosed()) {
+        database.run(LIMIT_TIME, "0");
+      }
+    }
   }
 
   private boolean contains(Position offset, boolean withMessages) throws SQLException {
@@ -191,6 +211,16 @@ final class PostgresSlotStore implements SlotStore {
   }
 
   @Override
+  public void reportObstacle(@Nullable String reason) throws SQLException {
+    for (String installation : database.activeInstallations()) {
+      database.run(
+          "SELECT %s.outbox_cdc_obstacle(?::text, nullif(?, ''))".formatted(installation),
+          config.slot(),
+          reason == null ? "" : reason);
+    }
+  }
+
+  @Override
   public void reportGap(String reason) throws SQLException {
     inEachInstallation("outbox_note_gap(?::text, ?::text)", config.slot(), reason);
   }
@@ -203,7 +233,9 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public long endOfWal() throws SQLException {
-    return database.one("SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1));
+    return database.one(
+        "SELECT %s.outbox_cdc_wal_end() - '0/0'".formatted(database.activeInstallations().get(0)),
+        row -> row.getLong(1));
   }
 
   @Override

@@ -33,7 +33,7 @@ final class ServerWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 5;
 
-  private static final String IS_ACTIVE =
+  static final String IS_ACTIVE =
       "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND active)";
 
   private final String slot;

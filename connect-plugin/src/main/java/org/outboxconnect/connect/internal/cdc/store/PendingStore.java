@@ -75,6 +75,8 @@ public interface PendingStore {
     IN_SLOT,
     /** The row's event is held, and the slot supplies it, so its repeats keep it in order. */
     HELD_FROM_SLOT,
+    /** Somebody else has deleted or marked the row, so its event exists only in the slot. */
+    REMOVED,
     /** The row is published or acknowledged, or the table has supplied its held event. */
     DONE,
     GONE;
@@ -106,6 +108,15 @@ public interface PendingStore {
    * @param trustsSlot false makes all baselines infinite
    */
   List<Baseline> baselines(boolean trustsSlot) throws SQLException;
+
+  /** Whether the tables have all events that wait for the slot, in the order of their commits. */
+  boolean mayBypassSlot() throws SQLException;
+
+  /**
+   * Makes the baselines infinite although the slot stays valid, or sets the infinite ones to the
+   * highest positions.
+   */
+  void bypassSlot(boolean isOn) throws SQLException;
 
   Writers writers(OutboxName outbox) throws SQLException;
 

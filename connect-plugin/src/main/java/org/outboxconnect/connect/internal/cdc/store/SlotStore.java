@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.cdc.store;
 
 import java.sql.SQLException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
@@ -38,6 +39,9 @@ public interface SlotStore {
    */
   long idlePosition() throws SQLException;
 
+  /** Whether any process is reading the slot. */
+  boolean isInUse() throws SQLException;
+
   /**
    * Whether the slot contains the transaction of a position. The transaction is recognized by its
    * ID and commit time.
@@ -73,6 +77,9 @@ public interface SlotStore {
   void recordConfirmation(long lsn) throws SQLException;
 
   void recordUndecodable() throws SQLException;
+
+  /** Records why the stream does not deliver, or with null that it delivers again. */
+  void reportObstacle(@Nullable String reason) throws SQLException;
 
   void reportGap(String reason) throws SQLException;
 

@@ -25,19 +25,14 @@ public final class SessionOptions {
   private static final int SOCKET_SECONDS = 30;
 
   /**
-   * The settings of each of the relay's database sessions. With the TCP keepalives, the server
-   * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
-   * locks. With {@code force_generic_plan}, each query is planned only once. This matters because
-   * planning takes five times as long as reading a few events. The {@code enable_*} settings make
-   * the plans use the index on the outbox's column {@code position}. Without them, the planner
-   * could avoid the index if the table has just filled up, and its statistics still describe it as
-   * empty.
+   * The settings of each of the relay's database sessions. With {@code force_generic_plan}, each
+   * query is planned only once. This matters because planning takes five times as long as reading a
+   * few events. The {@code enable_*} settings make the plans use the index on the outbox's column
+   * {@code position}. Without them, the planner could avoid the index if the table has just filled
+   * up, and its statistics still describe it as empty.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
-          .with("tcp_keepalives_idle", "10")
-          .with("tcp_keepalives_interval", "5")
-          .with("tcp_keepalives_count", "3")
           .with("synchronous_commit", "on")
           .with("plan_cache_mode", "force_generic_plan")
           .with("max_parallel_workers_per_gather", "0")
@@ -93,18 +88,10 @@ public final class SessionOptions {
     }
   }
 
-  /**
-   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts end the
-   * database session of a relay whose process hangs, and so free that relay's locks. TCP keepalives
-   * cannot detect such a relay, because the kernel of its host still answers them. The two idle
-   * timeouts apply while the server waits for the next statement. {@code tcp_user_timeout} applies
-   * while the server waits for the relay to read a result.
-   */
+  /** Adds the timeouts that free the locks of a relay whose process hangs. */
   private static SessionSettings settings(Duration sessionTimeout) {
-    String millis = Long.toString(sessionTimeout.toMillis());
     return FIXED
-        .with("idle_session_timeout", millis)
-        .with("idle_in_transaction_session_timeout", millis)
-        .with("tcp_user_timeout", millis);
+        .endingIfStuck(sessionTimeout)
+        .with("idle_session_timeout", Long.toString(sessionTimeout.toMillis()));
   }
 }

@@ -2,6 +2,7 @@ package org.outboxconnect.contract.internal.postgresql;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -73,6 +74,21 @@ public final class SessionSettings {
     Map<String, String> changed = new LinkedHashMap<>(values);
     changed.put(name, value);
     return new SessionSettings(changed);
+  }
+
+  /**
+   * Returns a copy with which the server ends a relay's session, and so frees its locks, if the
+   * relay has vanished or hangs. The TCP keepalives notice a vanished host within 25 seconds. They
+   * cannot notice a frozen process, because its kernel still answers them. The two timeouts apply
+   * while the server waits for such a process to continue a transaction, or to read a result.
+   */
+  public SessionSettings endingIfStuck(Duration timeout) {
+    String millis = Long.toString(timeout.toMillis());
+    return with("tcp_keepalives_idle", "10")
+        .with("tcp_keepalives_interval", "5")
+        .with("tcp_keepalives_count", "3")
+        .with("idle_in_transaction_session_timeout", millis)
+        .with("tcp_user_timeout", millis);
   }
 
   /**
