@@ -324,6 +324,7 @@ EXECUTE pg_catalog.replace($source$
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
 -- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 -- - obstacle is the connector's report of why the slot's stream does not deliver.
+-- - published_files and file_lost_at belong to outbox_cdc_may_advance.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -335,6 +336,8 @@ CREATE TABLE outbox_slots (
   spill_checked_at  timestamptz,
   knows_moves       boolean,
   obstacle          text,
+  published_files   oid[],
+  file_lost_at      pg_lsn,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 
@@ -5662,6 +5665,81 @@ COMMENT ON FUNCTION outbox_cdc_obstacle(text, text) IS 'Private: records why the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether so many rows wait for a slot that reading them from the table is worth a switch. It examines only the
+-- newest positions, and those only if an older one of them is pending, so a call without a backlog is cheap.
+CREATE FUNCTION outbox_cdc_has_backlog(slot text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  min_rows CONSTANT integer := 20000;
+  served record;
+  has_backlog boolean;
+BEGIN
+  FOR served IN SELECT * FROM outbox_home.outbox_served_by(slot) LOOP
+    EXECUTE format(
+      $query$SELECT CASE WHEN (
+         SELECT position FROM %1$s WHERE published_at IS NULL AND position > $1 - 4 * $2 AND position <= $1 - $2 ORDER BY position DESC LIMIT 1) IS NOT NULL
+       THEN (SELECT count(*) >= $2 / $3 FROM (
+         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > $1 - 4 * $2 AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
+      served.outbox, coalesce(served.row_filter, 'true'), outbox_home.outbox_waiting_condition(served.outbox))
+    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards;
+    IF has_backlog THEN
+      RETURN true;
+    END IF;
+  END LOOP;
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_has_backlog(text) IS 'Private: whether the CDC relay should read its tables because of a backlog.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns whether every event in a slot's WAL has, or had until its delivery, a row in one of the slot's outboxes. Only then
+-- may the relay advance the slot without reading it. The caller checks that the publication has no other outbox. The proof:
+--
+-- 1. outbox_removed is complete, and has no entry since the slot's restart_lsn.
+-- 2. No published table or partition has been dropped, detached or truncated since the slot's position.
+CREATE FUNCTION outbox_cdc_may_advance(slot text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_note_published_files(slot);
+  RETURN EXISTS (
+    SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+    WHERE s.slot_name = slot AND s.restart_lsn IS NOT NULL AND (s.confirmed_flush_lsn < known.file_lost_at) IS NOT TRUE
+      AND NOT EXISTS (
+        SELECT FROM outbox_home.outbox_served_by(slot) AS served
+        WHERE NOT outbox_home.outbox_lists_removed(slot, served.outbox)
+           OR EXISTS (SELECT FROM outbox_home.outbox_removed WHERE outbox_table = served.outbox AND lsn >= s.restart_lsn)));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_may_advance(text) IS 'Private: whether a slot has no event that exists only in the WAL.';
+
+-- Records the data files of a slot's published tables, and the end of the WAL whenever one of them has disappeared.
+CREATE FUNCTION outbox_note_published_files(slot text) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots AS known
+  SET published_files = present.files,
+      file_lost_at = CASE WHEN NOT known.published_files <@ present.files THEN outbox_home.outbox_wal_end() ELSE known.file_lost_at END
+  FROM (
+    SELECT ARRAY(
+      SELECT relfilenode FROM outbox_home.outbox_slots JOIN pg_publication AS p ON pubname = relay_publication
+      JOIN pg_publication_rel ON prpubid = p.oid LEFT JOIN pg_inherits ON inhparent = prrelid
+      JOIN pg_class AS class ON class.oid = coalesce(inhrelid, prrelid)
+      WHERE slot_name = slot AND relname <> 'outbox_heartbeat' ORDER BY 1)) AS present (files)
+  WHERE known.slot_name = slot AND known.published_files IS DISTINCT FROM present.files
+$function$;
+
+COMMENT ON FUNCTION outbox_note_published_files(text) IS 'Private: part of outbox_cdc_may_advance.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns whether the tables can take the place of a slot that is still readable. The waiting rows must have the order of
 -- commits, and outbox_removed must list every row that does not stay.
 CREATE FUNCTION outbox_cdc_may_bypass(slot text) RETURNS boolean
@@ -5675,7 +5753,7 @@ BEGIN
     IF outbox_home.outbox_check_doubt(slot, outbox)
        OR (outbox_home.outbox_order_problem(outbox)).code <> 'order_move_failed'
        OR EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves)
-       OR (SELECT count(*) FROM pg_trigger WHERE tgrelid = outbox AND starts_with(tgname, 'outbox_removed_by_') AND tgenabled = 'A') < 4
+       OR NOT outbox_home.outbox_lists_removed(slot, outbox)
     THEN
       RETURN false;
     END IF;
@@ -5715,7 +5793,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
 
--- Returns a value that changes when an outbox's sequence is altered, one of our triggers is turned off or on, a move fails,
+-- Returns a value that changes when an outbox's sequence is altered, the trigger outbox_order is turned off or on, a move fails,
 -- or a connector that knows moves takes the place of one that does not.
 CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
@@ -5723,7 +5801,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT concat_ws(' ',
     pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    ARRAY(SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname ~ '^outbox_(order$|removed_by_)' ORDER BY tgname),
+    (SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order'),
     (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
     EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
 $function$;
@@ -5733,7 +5811,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
--- it. Nothing is listed for an outbox without a baseline, or while a polling relay also marks its rows.
+-- it. Nothing is listed for an outbox without a slot, or while a polling relay also marks its rows. Nor does a
+-- subscription list anything, because it may also receive the publisher's entries.
 --
 -- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
 -- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
@@ -5748,8 +5827,11 @@ DECLARE
   removed record;
 BEGIN
   IF NOT EXISTS (
-    SELECT FROM outbox_home.outbox_baselines JOIN outbox_home.outbox_registry USING (outbox_table)
-    WHERE outbox_table = outbox AND baseline IS NOT NULL AND relay IN ('cdc', 'unknown'))
+    SELECT FROM outbox_home.outbox_registry AS entry
+    WHERE outbox_table = outbox AND relay IN ('cdc', 'unknown')
+      AND EXISTS (SELECT FROM pg_get_replication_slots() AS s WHERE starts_with(s.slot_name, entry.slot_name)
+                  AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database())))
+     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
   THEN
     RETURN NULL;
   ELSIF TG_OP = 'TRUNCATE' THEN
@@ -5812,6 +5894,22 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part of outbox_regenerate.';
+
+-- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
+-- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
+-- only make the answer false.
+CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND bool_and(tgenabled = 'A')
+     AND count(*) FILTER (WHERE tgrelid = outbox AND age(pg_trigger.xmin) > age(s.catalog_xmin)) = 4
+  FROM pg_trigger, pg_replication_slots AS s
+  WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
+    AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
+$function$;
+
+COMMENT ON FUNCTION outbox_lists_removed(text, regclass) IS 'Private: whether outbox_removed is complete for a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6014,7 +6112,7 @@ EXECUTE pg_catalog.replace($source$
 --    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
 --    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
--- 4. It moves the bookmarks of repeated scans forward.
+-- 4. It records the files of the published tables, and moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6044,6 +6142,9 @@ BEGIN
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
   UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
+  IF NOT declares_moves THEN -- An older connector would never return to the slot.
+    PERFORM outbox_home.outbox_cdc_bypass(slot, false), outbox_home.outbox_cdc_obstacle(slot, NULL::text);
+  END IF;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -6058,6 +6159,7 @@ BEGIN
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
     PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
+  PERFORM outbox_home.outbox_note_published_files(slot);
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;
@@ -7593,7 +7695,9 @@ AS $function$
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
     ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
+    ('function', 'outbox_cdc_excluded', 'text, regclass, bigint, bigint, integer'),
     ('function', 'outbox_cdc_failed_events', 'text'),
+    ('function', 'outbox_cdc_has_backlog', 'text'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
     ('function', 'outbox_cdc_held_begin', 'text, uuid'),
@@ -7602,6 +7706,7 @@ AS $function$
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
+    ('function', 'outbox_cdc_may_advance', 'text'),
     ('function', 'outbox_cdc_may_bypass', 'text'),
     ('function', 'outbox_cdc_obstacle', 'text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
@@ -7695,6 +7800,7 @@ AS $function$
     ('function', 'outbox_keep_pages', 'regclass'),
     ('function', 'outbox_last_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
+    ('function', 'outbox_lists_removed', 'text, regclass'),
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
@@ -7705,6 +7811,7 @@ AS $function$
     ('function', 'outbox_need_parked_table', 'text, regclass'),
     ('function', 'outbox_note_gap', 'text, text'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_published_files', 'text'),
     ('function', 'outbox_note_removed', ''),
     ('function', 'outbox_note_spill_check', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
@@ -7780,7 +7887,7 @@ AS $function$
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle, published_files, file_lost_at'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
@@ -8809,6 +8916,42 @@ COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns those of an outbox's next pending rows that the relay of a slot must not read from the table. Such a row belongs to
+-- another shard, is held or acknowledged, or comes through the slot. The range and the limit are those of outbox_cdc_waiting.
+--
+-- The relay calls this function in the statement that reads the rows. It is STABLE, so it has that statement's snapshot. In
+-- the usual case, no row can be excluded, and it reads none.
+CREATE FUNCTION outbox_cdc_excluded(slot text, outbox regclass, after_position bigint, until_position bigint, max_rows integer)
+RETURNS TABLE (row_position bigint, row_id uuid)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  of_shard CONSTANT text := outbox_home.outbox_served_filter(slot, outbox);
+  from_table CONSTANT text := outbox_home.outbox_table_condition(slot, outbox);
+BEGIN
+  IF of_shard = 'true' AND from_table = 'true' AND pg_relation_size($name$outbox_home.outbox_held$name$) = 0
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox) THEN
+    RETURN;
+  END IF;
+  RETURN QUERY EXECUTE format(
+    $query$SELECT position, id FROM (
+       SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %s
+       WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position FETCH FIRST ($3) ROWS WITH TIES) AS event
+     WHERE NOT (%s AND %s AND %s)$query$,
+    outbox, of_shard, from_table, outbox_home.outbox_waiting_condition(outbox))
+  USING after_position, until_position, max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_excluded(text, regclass, bigint, bigint, integer) IS
+  'Private: the next pending rows of an outbox that the relay of a slot must not read from the table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
 -- are parallel. The function does nothing unless the slot is the registered one.
 --
@@ -8963,8 +9106,7 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
 -- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
--- positions in "skipped", whose events the relay has already read. If the range ends at the baseline or before it, the
--- function also leaves out the rows that the slot supplies.
+-- positions in "skipped", whose events the relay has already read.
 --
 -- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
 -- scanned_until is the position up to which the result is complete. first_positions has the position with which the slot
@@ -8979,11 +9121,8 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $function$
 DECLARE
-  is_wanted text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
+  is_wanted CONSTANT text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
 BEGIN
-  IF until_position <= (SELECT baseline FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox) THEN
-    is_wanted := is_wanted || ' AND ' || outbox_home.outbox_table_condition(slot, outbox);
-  END IF;
   -- Two rows can share a position after the sequence was reset, so a page must not end between them.
   EXECUTE format(
     $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(first) FILTER (WHERE is_waiting), '{}'),
@@ -8993,7 +9132,7 @@ BEGIN
        SELECT position, coalesce(first_position, position) AS first, id, left(aggregate_id, 100) AS aggregate,
               position NOT IN (SELECT unnest($3)) AND %2$s AS is_waiting
        FROM (
-         SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %1$s
+         SELECT position, first_position, id, aggregate_id, published_at FROM %1$s
          WHERE published_at IS NULL AND position > $1 AND position <= $2
          ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
        OFFSET 0) AS examined$query$,
@@ -10535,11 +10674,13 @@ BEGIN
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
   INTO ids, times USING outbox;
   PERFORM outbox_home.outbox_replay_as_copies(outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+  PERFORM set_config('outbox.marking', 'on', true);
   -- In a partitioned outbox, another pending row can have the same ID.
   EXECUTE format(
     'UPDATE %s SET published_at = clock_timestamp()
      WHERE id = ANY ($1) AND published_at IS NULL AND ((id, created_at) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox)
   USING ids, times;
+  PERFORM set_config('outbox.marking', '', true);
   RETURN NULL;
 END
 $function$;
@@ -10746,6 +10887,11 @@ BEGIN
     END IF;
     IF is_used THEN
       message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
+      message := message || coalesce((
+        SELECT format(' It first waits for the standby of slot "%s", which is not connected.', behind)
+        FROM outbox_home.outbox_shards AS shard, outbox_home.outbox_cdc_standby_behind(shard.slot_name, 'FFFFFFFF/FFFFFFFF'::pg_lsn) AS behind
+        WHERE outbox_table = outbox AND behind IS NOT NULL
+          AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = behind AND active) LIMIT 1), '');
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
     SELECT FROM outbox_home.outbox_shards

@@ -3,7 +3,7 @@
 --
 -- Run it in one transaction, in the schema of V1. Each attempt to lock an outbox pauses writers for at most 200 ms.
 
-ALTER TABLE outbox_slots ADD COLUMN obstacle text;
+ALTER TABLE outbox_slots ADD COLUMN obstacle text, ADD COLUMN published_files oid[], ADD COLUMN file_lost_at pg_lsn;
 ALTER TABLE outbox_baselines ADD COLUMN order_basis text, ADD COLUMN doubted_until bigint;
 
 CREATE TABLE outbox_removed (
@@ -210,6 +210,83 @@ COMMENT ON FUNCTION outbox_cdc_obstacle(text, text) IS 'Private: records why the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether so many rows wait for a slot that reading them from the table is worth a switch. It examines only the
+-- newest positions, and those only if an older one of them is pending, so a call without a backlog is cheap.
+CREATE FUNCTION outbox_cdc_has_backlog(slot text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  min_rows CONSTANT integer := 20000;
+  served record;
+  has_backlog boolean;
+BEGIN
+  FOR served IN SELECT * FROM outbox_home.outbox_served_by(slot) LOOP
+    EXECUTE format(
+      $query$SELECT CASE WHEN (
+         SELECT position FROM %1$s WHERE published_at IS NULL AND position > $1 - 4 * $2 AND position <= $1 - $2 ORDER BY position DESC LIMIT 1) IS NOT NULL
+       THEN (SELECT count(*) >= $2 / $3 FROM (
+         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > $1 - 4 * $2 AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
+      served.outbox, coalesce(served.row_filter, 'true'), outbox_home.outbox_waiting_condition(served.outbox))
+    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards;
+    IF has_backlog THEN
+      RETURN true;
+    END IF;
+  END LOOP;
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_has_backlog(text) IS 'Private: whether the CDC relay should read its tables because of a backlog.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns whether every event in a slot's WAL has, or had until its delivery, a row in one of the slot's outboxes. Only then
+-- may the relay advance the slot without reading it. The caller checks that the publication has no other outbox. The proof:
+--
+-- 1. outbox_removed is complete, and has no entry since the slot's restart_lsn.
+-- 2. No published table or partition has been dropped, detached or truncated since the slot's position.
+CREATE FUNCTION outbox_cdc_may_advance(slot text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_note_published_files(slot);
+  RETURN EXISTS (
+    SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+    WHERE s.slot_name = slot AND s.restart_lsn IS NOT NULL AND (s.confirmed_flush_lsn < known.file_lost_at) IS NOT TRUE
+      AND NOT EXISTS (
+        SELECT FROM outbox_home.outbox_served_by(slot) AS served
+        WHERE NOT outbox_home.outbox_lists_removed(slot, served.outbox)
+           OR EXISTS (SELECT FROM outbox_home.outbox_removed WHERE outbox_table = served.outbox AND lsn >= s.restart_lsn)));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_may_advance(text) IS 'Private: whether a slot has no event that exists only in the WAL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Records the data files of a slot's published tables, and the end of the WAL whenever one of them has disappeared.
+CREATE FUNCTION outbox_note_published_files(slot text) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots AS known
+  SET published_files = present.files,
+      file_lost_at = CASE WHEN NOT known.published_files <@ present.files THEN outbox_home.outbox_wal_end() ELSE known.file_lost_at END
+  FROM (
+    SELECT ARRAY(
+      SELECT relfilenode FROM outbox_home.outbox_slots JOIN pg_publication AS p ON pubname = relay_publication
+      JOIN pg_publication_rel ON prpubid = p.oid LEFT JOIN pg_inherits ON inhparent = prrelid
+      JOIN pg_class AS class ON class.oid = coalesce(inhrelid, prrelid)
+      WHERE slot_name = slot AND relname <> 'outbox_heartbeat' ORDER BY 1)) AS present (files)
+  WHERE known.slot_name = slot AND known.published_files IS DISTINCT FROM present.files
+$function$;
+
+COMMENT ON FUNCTION outbox_note_published_files(text) IS 'Private: part of outbox_cdc_may_advance.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns whether the tables can take the place of a slot that is still readable. The waiting rows must have the order of
 -- commits, and outbox_removed must list every row that does not stay.
 CREATE FUNCTION outbox_cdc_may_bypass(slot text) RETURNS boolean
@@ -223,7 +300,7 @@ BEGIN
     IF outbox_home.outbox_check_doubt(slot, outbox)
        OR (outbox_home.outbox_order_problem(outbox)).code <> 'order_move_failed'
        OR EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves)
-       OR (SELECT count(*) FROM pg_trigger WHERE tgrelid = outbox AND starts_with(tgname, 'outbox_removed_by_') AND tgenabled = 'A') < 4
+       OR NOT outbox_home.outbox_lists_removed(slot, outbox)
     THEN
       RETURN false;
     END IF;
@@ -267,7 +344,7 @@ COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether wait
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value that changes when an outbox's sequence is altered, one of our triggers is turned off or on, a move fails,
+-- Returns a value that changes when an outbox's sequence is altered, the trigger outbox_order is turned off or on, a move fails,
 -- or a connector that knows moves takes the place of one that does not.
 CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
@@ -275,7 +352,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT concat_ws(' ',
     pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    ARRAY(SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname ~ '^outbox_(order$|removed_by_)' ORDER BY tgname),
+    (SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order'),
     (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
     EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
 $function$;
@@ -285,7 +362,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
--- it. Nothing is listed for an outbox without a baseline, or while a polling relay also marks its rows.
+-- it. Nothing is listed for an outbox without a slot, or while a polling relay also marks its rows. Nor does a
+-- subscription list anything, because it may also receive the publisher's entries.
 --
 -- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
 -- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
@@ -300,8 +378,11 @@ DECLARE
   removed record;
 BEGIN
   IF NOT EXISTS (
-    SELECT FROM outbox_home.outbox_baselines JOIN outbox_home.outbox_registry USING (outbox_table)
-    WHERE outbox_table = outbox AND baseline IS NOT NULL AND relay IN ('cdc', 'unknown'))
+    SELECT FROM outbox_home.outbox_registry AS entry
+    WHERE outbox_table = outbox AND relay IN ('cdc', 'unknown')
+      AND EXISTS (SELECT FROM pg_get_replication_slots() AS s WHERE starts_with(s.slot_name, entry.slot_name)
+                  AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database())))
+     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
   THEN
     RETURN NULL;
   ELSIF TG_OP = 'TRUNCATE' THEN
@@ -369,6 +450,24 @@ COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
+-- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
+-- only make the answer false.
+CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND bool_and(tgenabled = 'A')
+     AND count(*) FILTER (WHERE tgrelid = outbox AND age(pg_trigger.xmin) > age(s.catalog_xmin)) = 4
+  FROM pg_trigger, pg_replication_slots AS s
+  WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
+    AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
+$function$;
+
+COMMENT ON FUNCTION outbox_lists_removed(text, regclass) IS 'Private: whether outbox_removed is complete for a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Checks a slot and a publication for the connector OutboxCdcSource, and returns one row for each result. The column "kind"
 -- says what the column "detail" contains:
 -- - slot.name or publication.name: a problem that prevents streaming. The kind is the connector setting that is at fault.
@@ -421,6 +520,76 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
   'Private: what OutboxCdcSource needs to know about its slot and publication. Changes nothing.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Registers OutboxCdcSource as the relay of a slot's outboxes. The connector calls this function at startup, and again at
+-- its periodic checks. "carries_bytes" says whether the connector can publish binary payloads and tombstones. If it is
+-- NULL, the value that an earlier call has recorded stays unchanged.
+--
+-- The function takes these steps:
+--
+-- 1. It assigns the given slot and publication to each outbox that was never given a slot, provided that the given slot can
+--    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
+--    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
+-- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
+--    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
+-- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
+-- 4. It records the files of the published tables, and moves the bookmarks of repeated scans forward.
+CREATE OR REPLACE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  cluster CONSTANT text := outbox_home.outbox_cluster();
+  declares_moves CONSTANT boolean := (current_setting('outbox.knows_moves', true) = 'on') IS TRUE;
+  outbox regclass;
+BEGIN
+  -- An outbox that was never given a slot takes the one that reads it.
+  FOR outbox IN
+    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
+      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
+      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
+      AND outbox_home.outbox_is_owned(outbox_table)
+      AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
+    RETURNING outbox_table
+  LOOP
+    PERFORM outbox_home.outbox_regenerate(outbox);
+  END LOOP;
+  IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> cluster) THEN
+    PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
+  END IF;
+  INSERT INTO outbox_home.outbox_slots AS known (slot_name, relay_publication, relay_cluster)
+  SELECT slot, publication, cluster
+  WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
+  ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
+  UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
+  IF NOT declares_moves THEN -- An older connector would never return to the slot.
+    PERFORM outbox_home.outbox_cdc_bypass(slot, false), outbox_home.outbox_cdc_obstacle(slot, NULL::text);
+  END IF;
+  FOR outbox IN
+    SELECT outbox_table FROM outbox_home.outbox_shards
+    WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
+    ORDER BY outbox_table
+  LOOP
+    IF (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'polling') THEN
+      -- The other kind of relay may be registering at the same time.
+      PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+      PERFORM outbox_home.outbox_set_relay(
+        CASE WHEN (outbox_home.outbox_entry(outbox)).relay IN ('unknown', 'cdc') THEN 'cdc' ELSE 'switching' END::text, outbox);
+    END IF;
+    PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
+    PERFORM outbox_home.outbox_prune_unmoved(outbox);
+  END LOOP;
+  PERFORM outbox_home.outbox_note_published_files(slot);
+  PERFORM outbox_home.outbox_advance_bookmarks(slot);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean) IS
+  'Private: registers OutboxCdcSource for the outboxes of its slot, and notices a promotion or restore of the server.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -570,7 +739,9 @@ AS $function$
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
     ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
+    ('function', 'outbox_cdc_excluded', 'text, regclass, bigint, bigint, integer'),
     ('function', 'outbox_cdc_failed_events', 'text'),
+    ('function', 'outbox_cdc_has_backlog', 'text'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
     ('function', 'outbox_cdc_held_begin', 'text, uuid'),
@@ -579,6 +750,7 @@ AS $function$
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
+    ('function', 'outbox_cdc_may_advance', 'text'),
     ('function', 'outbox_cdc_may_bypass', 'text'),
     ('function', 'outbox_cdc_obstacle', 'text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
@@ -672,6 +844,7 @@ AS $function$
     ('function', 'outbox_keep_pages', 'regclass'),
     ('function', 'outbox_last_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
+    ('function', 'outbox_lists_removed', 'text, regclass'),
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
@@ -682,6 +855,7 @@ AS $function$
     ('function', 'outbox_need_parked_table', 'text, regclass'),
     ('function', 'outbox_note_gap', 'text, text'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
+    ('function', 'outbox_note_published_files', 'text'),
     ('function', 'outbox_note_removed', ''),
     ('function', 'outbox_note_spill_check', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
@@ -757,7 +931,7 @@ AS $function$
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle, published_files, file_lost_at'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
@@ -925,6 +1099,42 @@ COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns those of an outbox's next pending rows that the relay of a slot must not read from the table. Such a row belongs to
+-- another shard, is held or acknowledged, or comes through the slot. The range and the limit are those of outbox_cdc_waiting.
+--
+-- The relay calls this function in the statement that reads the rows. It is STABLE, so it has that statement's snapshot. In
+-- the usual case, no row can be excluded, and it reads none.
+CREATE FUNCTION outbox_cdc_excluded(slot text, outbox regclass, after_position bigint, until_position bigint, max_rows integer)
+RETURNS TABLE (row_position bigint, row_id uuid)
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  of_shard CONSTANT text := outbox_home.outbox_served_filter(slot, outbox);
+  from_table CONSTANT text := outbox_home.outbox_table_condition(slot, outbox);
+BEGIN
+  IF of_shard = 'true' AND from_table = 'true' AND pg_relation_size($name$outbox_home.outbox_held$name$) = 0
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox) THEN
+    RETURN;
+  END IF;
+  RETURN QUERY EXECUTE format(
+    $query$SELECT position, id FROM (
+       SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %s
+       WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position FETCH FIRST ($3) ROWS WITH TIES) AS event
+     WHERE NOT (%s AND %s AND %s)$query$,
+    outbox, of_shard, from_table, outbox_home.outbox_waiting_condition(outbox))
+  USING after_position, until_position, max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_excluded(text, regclass, bigint, bigint, integer) IS
+  'Private: the next pending rows of an outbox that the relay of a slot must not read from the table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
 -- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
 -- while its event is held. A row in outbox_removed is "removed". Any other row is "done" if it is published, held or
@@ -967,6 +1177,48 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_row_states(text, regclass, bigint[], uuid[]) IS 'Private: outbox_cdc_states for a connector of 0.9.0.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
+-- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
+-- positions in "skipped", whose events the relay has already read.
+--
+-- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
+-- scanned_until is the position up to which the result is complete. first_positions has the position with which the slot
+-- names each row, and "aggregates" has the first 100 characters of each row's aggregate ID.
+CREATE OR REPLACE FUNCTION outbox_cdc_waiting(
+  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
+  OUT positions bigint[], OUT first_positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+DECLARE
+  is_wanted CONSTANT text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
+BEGIN
+  -- Two rows can share a position after the sequence was reset, so a page must not end between them.
+  EXECUTE format(
+    $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(first) FILTER (WHERE is_waiting), '{}'),
+       coalesce(array_agg(id) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(aggregate) FILTER (WHERE is_waiting), '{}'),
+       CASE WHEN count(*) >= $4 THEN max(position) ELSE $2 END
+     FROM (
+       SELECT position, coalesce(first_position, position) AS first, id, left(aggregate_id, 100) AS aggregate,
+              position NOT IN (SELECT unnest($3)) AND %2$s AS is_waiting
+       FROM (
+         SELECT position, first_position, id, aggregate_id, published_at FROM %1$s
+         WHERE published_at IS NULL AND position > $1 AND position <= $2
+         ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
+       OFFSET 0) AS examined$query$,
+    outbox, is_wanted)
+  INTO positions, first_positions, ids, aggregates, scanned_until USING after_position, until_position, skipped, max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_waiting(text, regclass, bigint, bigint, bigint[], integer) IS
+  'Private: the next rows of an outbox that wait for the relay of a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1072,6 +1324,50 @@ COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL c
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Replays (publishes again) the outbox rows whose published_at this transaction has set to NULL. outbox_note_unmarked has
+-- collected those rows in the table outbox_unmarked. That table has a deferred trigger, which calls this function at
+-- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
+-- nothing to do.
+--
+-- The CDC relay would not notice such a row, so the function inserts a copy of it, and marks the row again.
+CREATE OR REPLACE FUNCTION outbox_replay_unmarked() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := NEW.outbox_table;
+  ids uuid[];
+  times timestamptz[];
+BEGIN
+  -- The first call of a transaction takes all rows.
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_unmarked WHERE outbox_table = outbox AND position = NEW.position AND id = NEW.id) THEN
+    RETURN NULL;
+  END IF;
+  EXECUTE format(
+    'WITH noted AS (DELETE FROM %s WHERE outbox_table = $1 RETURNING *)
+     SELECT array_agg(id ORDER BY position) AS ids, array_agg(created_at ORDER BY position) AS times
+     FROM noted, LATERAL (
+       SELECT published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
+     WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
+  INTO ids, times USING outbox;
+  PERFORM outbox_home.outbox_replay_as_copies(outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+  PERFORM set_config('outbox.marking', 'on', true);
+  -- In a partitioned outbox, another pending row can have the same ID.
+  EXECUTE format(
+    'UPDATE %s SET published_at = clock_timestamp()
+     WHERE id = ANY ($1) AND published_at IS NULL AND ((id, created_at) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox)
+  USING ids, times;
+  PERFORM set_config('outbox.marking', '', true);
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected rows at commit.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns the code and the message of the first problem with an outbox, or NULLs if there is none. The view outbox_status
 -- shows the result, and the relays log the message. The function checks, in this order:
 --
@@ -1135,6 +1431,11 @@ BEGIN
     END IF;
     IF is_used THEN
       message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
+      message := message || coalesce((
+        SELECT format(' It first waits for the standby of slot "%s", which is not connected.', behind)
+        FROM outbox_home.outbox_shards AS shard, outbox_home.outbox_cdc_standby_behind(shard.slot_name, 'FFFFFFFF/FFFFFFFF'::pg_lsn) AS behind
+        WHERE outbox_table = outbox AND behind IS NOT NULL
+          AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = behind AND active) LIMIT 1), '');
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
     SELECT FROM outbox_home.outbox_shards
@@ -1175,7 +1476,7 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_bypass, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end, outbox_check_doubt, outbox_create_removal_triggers, outbox_note_removed, outbox_order_basis, outbox_removed}';
+  new_names CONSTANT name[] := '{outbox_cdc_bypass, outbox_cdc_excluded, outbox_cdc_has_backlog, outbox_cdc_may_advance, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end, outbox_check_doubt, outbox_create_removal_triggers, outbox_lists_removed, outbox_note_published_files, outbox_note_removed, outbox_order_basis, outbox_removed}';
   ambiguous text;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
@@ -1212,8 +1513,8 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_bypass, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end, outbox_check_doubt, outbox_create_removal_triggers, outbox_note_removed, outbox_order_basis, outbox_removed}';
-  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_bypass", "outbox_cdc_may_bypass", "outbox_cdc_obstacle", "outbox_cdc_wal_end"]}';
+  new_names CONSTANT name[] := '{outbox_cdc_bypass, outbox_cdc_excluded, outbox_cdc_has_backlog, outbox_cdc_may_advance, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end, outbox_check_doubt, outbox_create_removal_triggers, outbox_lists_removed, outbox_note_published_files, outbox_note_removed, outbox_order_basis, outbox_removed}';
+  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_bypass", "outbox_cdc_excluded", "outbox_cdc_has_backlog", "outbox_cdc_may_advance", "outbox_cdc_may_bypass", "outbox_cdc_obstacle", "outbox_cdc_wal_end"]}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{
     "relay": "outbox_cdc_check", "poller": "outbox_polling_register",

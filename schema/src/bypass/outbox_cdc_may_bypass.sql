@@ -11,7 +11,7 @@ BEGIN
     IF outbox_home.outbox_check_doubt(slot, outbox)
        OR (outbox_home.outbox_order_problem(outbox)).code <> 'order_move_failed'
        OR EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves)
-       OR (SELECT count(*) FROM pg_trigger WHERE tgrelid = outbox AND starts_with(tgname, 'outbox_removed_by_') AND tgenabled = 'A') < 4
+       OR NOT outbox_home.outbox_lists_removed(slot, outbox)
     THEN
       RETURN false;
     END IF;
@@ -51,7 +51,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
 
--- Returns a value that changes when an outbox's sequence is altered, one of our triggers is turned off or on, a move fails,
+-- Returns a value that changes when an outbox's sequence is altered, the trigger outbox_order is turned off or on, a move fails,
 -- or a connector that knows moves takes the place of one that does not.
 CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
@@ -59,7 +59,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT concat_ws(' ',
     pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    ARRAY(SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname ~ '^outbox_(order$|removed_by_)' ORDER BY tgname),
+    (SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order'),
     (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
     EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
 $function$;

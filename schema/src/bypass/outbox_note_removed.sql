@@ -1,5 +1,6 @@
 -- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
--- it. Nothing is listed for an outbox without a baseline, or while a polling relay also marks its rows.
+-- it. Nothing is listed for an outbox without a slot, or while a polling relay also marks its rows. Nor does a
+-- subscription list anything, because it may also receive the publisher's entries.
 --
 -- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
 -- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
@@ -14,8 +15,11 @@ DECLARE
   removed record;
 BEGIN
   IF NOT EXISTS (
-    SELECT FROM outbox_home.outbox_baselines JOIN outbox_home.outbox_registry USING (outbox_table)
-    WHERE outbox_table = outbox AND baseline IS NOT NULL AND relay IN ('cdc', 'unknown'))
+    SELECT FROM outbox_home.outbox_registry AS entry
+    WHERE outbox_table = outbox AND relay IN ('cdc', 'unknown')
+      AND EXISTS (SELECT FROM pg_get_replication_slots() AS s WHERE starts_with(s.slot_name, entry.slot_name)
+                  AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database())))
+     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
   THEN
     RETURN NULL;
   ELSIF TG_OP = 'TRUNCATE' THEN
@@ -78,3 +82,19 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part of outbox_regenerate.';
+
+-- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
+-- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
+-- only make the answer false.
+CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND bool_and(tgenabled = 'A')
+     AND count(*) FILTER (WHERE tgrelid = outbox AND age(pg_trigger.xmin) > age(s.catalog_xmin)) = 4
+  FROM pg_trigger, pg_replication_slots AS s
+  WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
+    AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
+$function$;
+
+COMMENT ON FUNCTION outbox_lists_removed(text, regclass) IS 'Private: whether outbox_removed is complete for a slot.';

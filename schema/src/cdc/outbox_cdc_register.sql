@@ -11,7 +11,7 @@
 --    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
 --    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
--- 4. It moves the bookmarks of repeated scans forward.
+-- 4. It records the files of the published tables, and moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -41,6 +41,9 @@ BEGIN
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
   UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
+  IF NOT declares_moves THEN -- An older connector would never return to the slot.
+    PERFORM outbox_home.outbox_cdc_bypass(slot, false), outbox_home.outbox_cdc_obstacle(slot, NULL::text);
+  END IF;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -55,6 +58,7 @@ BEGIN
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
     PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
+  PERFORM outbox_home.outbox_note_published_files(slot);
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;

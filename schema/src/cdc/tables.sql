@@ -8,6 +8,7 @@
 --   A database that has these values also has every earlier commit of that server, even if it has moved since.
 -- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 -- - obstacle is the connector's report of why the slot's stream does not deliver.
+-- - published_files and file_lost_at belong to outbox_cdc_may_advance.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
@@ -19,6 +20,8 @@ CREATE TABLE outbox_slots (
   spill_checked_at  timestamptz,
   knows_moves       boolean,
   obstacle          text,
+  published_files   oid[],
+  file_lost_at      pg_lsn,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 

@@ -1,7 +1,6 @@
 -- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
 -- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
--- positions in "skipped", whose events the relay has already read. If the range ends at the baseline or before it, the
--- function also leaves out the rows that the slot supplies.
+-- positions in "skipped", whose events the relay has already read.
 --
 -- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
 -- scanned_until is the position up to which the result is complete. first_positions has the position with which the slot
@@ -16,11 +15,8 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $function$
 DECLARE
-  is_wanted text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
+  is_wanted CONSTANT text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
 BEGIN
-  IF until_position <= (SELECT baseline FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox) THEN
-    is_wanted := is_wanted || ' AND ' || outbox_home.outbox_table_condition(slot, outbox);
-  END IF;
   -- Two rows can share a position after the sequence was reset, so a page must not end between them.
   EXECUTE format(
     $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(first) FILTER (WHERE is_waiting), '{}'),
@@ -30,7 +26,7 @@ BEGIN
        SELECT position, coalesce(first_position, position) AS first, id, left(aggregate_id, 100) AS aggregate,
               position NOT IN (SELECT unnest($3)) AND %2$s AS is_waiting
        FROM (
-         SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %1$s
+         SELECT position, first_position, id, aggregate_id, published_at FROM %1$s
          WHERE published_at IS NULL AND position > $1 AND position <= $2
          ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
        OFFSET 0) AS examined$query$,

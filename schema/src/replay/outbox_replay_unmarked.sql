@@ -27,11 +27,13 @@ BEGIN
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
   INTO ids, times USING outbox;
   PERFORM outbox_home.outbox_replay_as_copies(outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+  PERFORM set_config('outbox.marking', 'on', true);
   -- In a partitioned outbox, another pending row can have the same ID.
   EXECUTE format(
     'UPDATE %s SET published_at = clock_timestamp()
      WHERE id = ANY ($1) AND published_at IS NULL AND ((id, created_at) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox)
   USING ids, times;
+  PERFORM set_config('outbox.marking', '', true);
   RETURN NULL;
 END
 $function$;

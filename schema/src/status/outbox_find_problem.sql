@@ -61,6 +61,11 @@ BEGIN
     END IF;
     IF is_used THEN
       message := format('Events of %s do not arrive through a slot, because %s. They stay in the table, from which a running connector sends them. See docs/operations/slot-recovery.md.', outbox, obstacle);
+      message := message || coalesce((
+        SELECT format(' It first waits for the standby of slot "%s", which is not connected.', behind)
+        FROM outbox_home.outbox_shards AS shard, outbox_home.outbox_cdc_standby_behind(shard.slot_name, 'FFFFFFFF/FFFFFFFF'::pg_lsn) AS behind
+        WHERE outbox_table = outbox AND behind IS NOT NULL
+          AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = behind AND active) LIMIT 1), '');
     END IF;
   ELSIF entry.relay = 'cdc' AND EXISTS (
     SELECT FROM outbox_home.outbox_shards

@@ -74,6 +74,7 @@ final class CdcSimulation {
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
+    server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
     if (seed % 2 != 0) {
       addFaultsOfStream();
@@ -310,6 +311,7 @@ final class CdcSimulation {
       }
       drain();
       ledger.checkGaps();
+      server.backlogRows = Integer.MAX_VALUE;
       checkDelays();
       return ledger;
     } catch (AssertionError | RuntimeException failure) {

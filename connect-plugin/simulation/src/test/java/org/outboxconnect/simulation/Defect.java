@@ -150,11 +150,11 @@ enum Defect {
       }
       case SETTLES_A_ROW_WHEN_IT_IS_READ -> {
         if (call.is(PendingStore.class, "read")) {
-          Object events = call.proceed();
-          RowKey first = ((List<PendingStore.Row>) arguments[1]).get(0).key();
+          var page = (PendingStore.Page<PendingStore.Stored>) call.proceed();
           ((MemoryPendingStore) call.target())
-              .server.update(tables -> tables.settle(first.id(), first.position()));
-          return events;
+              .server.update(tables ->
+                  page.rows().forEach(row -> tables.settle(row.key().id(), row.key().position())));
+          return page;
         }
       }
       case ADVANCES_THE_SLOT_PAST_UNSETTLED_ROWS -> {
@@ -192,14 +192,14 @@ enum Defect {
           if (baseline != null
               && until > baseline.position()
               && isSweep == (this == NEVER_SWEEPS)) {
-            return new PendingStore.Page(List.of(), until);
+            return new PendingStore.Page<>(List.of(), until);
           }
         }
       }
       case TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE -> {
         if (call.is(PendingStore.class, "page")) {
-          PendingStore.Page page = (PendingStore.Page) call.proceed();
-          return new PendingStore.Page(
+          var page = (PendingStore.Page<PendingStore.Row>) call.proceed();
+          return new PendingStore.Page<>(
               page.rows().stream().map(Defect::namedByItsPosition).toList(), page.until());
         } else if (call.is(PendingStore.class, "states")) {
           Tables tables = ((MemoryPendingStore) call.target()).server.tables();

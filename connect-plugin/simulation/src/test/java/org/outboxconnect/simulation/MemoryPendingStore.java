@@ -1,11 +1,11 @@
 package org.outboxconnect.simulation;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
-import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
@@ -105,6 +105,20 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
+  public boolean hasBacklog() throws SQLException {
+    return store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
+            .filter(row -> !server.invisible.containsKey(row.commitLsn()) && isWaiting(row.event()))
+            .count()
+        >= server.backlogRows;
+  }
+
+  @Override
+  public boolean mayAdvanceSlot() throws SQLException {
+    store.using(Table.REGISTRY, Table.SLOTS);
+    return true;
+  }
+
+  @Override
   public void bypassSlot(boolean isOn) throws SQLException {
     Tables.StoredBaseline stored = store.using(Table.REGISTRY, Table.BASELINES).tables().baseline;
     if (stored != null && isOn != (stored.position() == Baseline.INFINITE)) {
@@ -135,7 +149,8 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
-  public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
+  public Page<Row> page(OutboxName outbox, long after, long until, long[] skipped)
+      throws SQLException {
     List<Tables.OutboxRow> examined =
         store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
             .filter(row -> !server.invisible.containsKey(row.commitLsn()))
@@ -143,7 +158,7 @@ final class MemoryPendingStore implements PendingStore {
             .sorted(Comparator.comparingLong(Tables.OutboxRow::position))
             .limit(store.pageRows)
             .toList();
-    return new Page(
+    return new Page<>(
         examined.stream()
             .filter(row -> LongStream.of(skipped).noneMatch(known -> known == row.position()))
             .filter(row -> isWaiting(row.event()))
@@ -199,22 +214,25 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   @Override
-  public Events read(OutboxName outbox, List<Row> found, Position offset) throws SQLException {
-    store.connected();
+  public Page<Stored> read(
+      OutboxName outbox, long after, long until, long[] skipped, Position offset)
+      throws SQLException {
+    Page<Row> page = page(outbox, after, until, skipped);
     table = table == null ? Wire.outbox(events) : table;
-    int count = store.schedule.between(1, found.size());
-    List<Event> rows =
-        found.subList(0, count).stream()
-            .flatMap(row -> server.visibleRow(row.key()).stream())
-            .toList();
-    server.readFromTable.addAll(rows);
-    store.schedule.note("read " + rows.stream().map(Event::number).toList() + " from the table");
-    return new Events(
-        count,
-        rows.stream()
-            .<SourceRecord>map(event ->
-                events.storedRow(table, Wire.columnsOf(event), offset, CdcEvent.Source.TABLE))
-            .toList());
+    List<Stored> rows = new ArrayList<>();
+    for (Row row : page.rows()) {
+      Event event = server.visibleRow(row.key()).orElseThrow();
+      server.readFromTable.add(event);
+      rows.add(
+          new Stored(
+              events.storedRow(table, Wire.columnsOf(event), offset, CdcEvent.Source.TABLE),
+              row.position()));
+    }
+    if (!rows.isEmpty()) {
+      store.schedule.note(
+          "read " + rows.stream().map(row -> row.key().position()).toList() + " from the table");
+    }
+    return new Page<>(rows, page.until());
   }
 
   @Override

@@ -160,6 +160,9 @@ final class MemoryServer {
   Obstacle obstacle = Obstacle.NONE;
   String reportedObstacle;
 
+  /** How many waiting rows make a backlog. */
+  int backlogRows = Integer.MAX_VALUE;
+
   long lastPosition;
 
   /** The transactions that the slot can deliver, but that no query sees yet, by commit LSN. */

@@ -66,6 +66,13 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   }
 
   @Override
+  public void advance(long lsn) throws SQLException {
+    idlePosition();
+    store.schedule.note("the relay advances the slot to " + lsn);
+    store.server.confirm(lsn);
+  }
+
+  @Override
   public void recordUndecodable() {
     throw new AssertionError("This slot is always decodable");
   }

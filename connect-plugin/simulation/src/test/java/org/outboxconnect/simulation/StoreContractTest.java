@@ -326,13 +326,11 @@ abstract class StoreContractTest {
     assertThat(rows.baselines(false)).singleElement().matches(Baseline::isInfinite);
     List<RowKey> keys = waiting();
     assertThat(
-            numbers(
-                rows.read(
-                        OUTBOX,
-                        rows.page(OUTBOX, 0, Long.MAX_VALUE, new long[0]).rows(),
-                        Position.NONE)
-                    .events()))
-        .startsWith(1);
+            rows.read(OUTBOX, 0, Long.MAX_VALUE, new long[0], Position.NONE)
+                .rows()
+                .getFirst()
+                .key())
+        .isEqualTo(keys.getFirst());
 
     store
         .openSettling()

@@ -3,6 +3,8 @@ package org.outboxconnect.connect.internal.cdc;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,10 @@ final class Dispatcher {
 
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
 
+  private static final int LARGE_BATCH = 1_000;
+  private static final int MAX_LARGE_BATCHES = 4;
+
+  private final Deque<Receipt> large = new ArrayDeque<>();
   private final TaskServices services;
   private final Settler settler;
   private final BackgroundJob settling;
@@ -61,14 +67,35 @@ final class Dispatcher {
       services.ticker().sleep(5);
       return List.of();
     }
+    awaitRoom();
     return holding == null
         ? source.next(findings.installationOfOutbox().keySet())
         : holding.next(source, findings);
   }
 
+  /**
+   * Waits briefly while many records are in flight, because each garbage collection has to copy
+   * them. The wait has a limit, so that a stalled partition does not stop the others.
+   */
+  private void awaitRoom() throws InterruptedException {
+    while (!large.isEmpty() && large.getFirst().isBatchAcknowledged()) {
+      large.removeFirst();
+    }
+    if (large.size() >= MAX_LARGE_BATCHES) {
+      var unused = large.removeFirst().awaitBatch(services.ticker().blockFor(50));
+    }
+  }
+
+  void settleNow() {
+    settling.request(settler::run);
+  }
+
   /** Notes that the records of the last call of {@link #next} have been queued for sending. */
   void sent(List<SourceRecord> records, Receipt receipt) {
     services.progress().unsettled.sent(records, receipt);
+    if (records.size() >= LARGE_BATCH) {
+      large.add(receipt);
+    }
     if (holding != null) {
       holding.sent(receipt);
     }

@@ -43,6 +43,9 @@ final class Progress {
    */
   Position sent = Position.NONE;
 
+  /** When the last drain of a backlog from the tables began, or null. */
+  volatile @Nullable Long drainNanos;
+
   private @Nullable Problem streamFault;
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();

@@ -123,6 +123,10 @@ final class Relay {
     if (failed != null) {
       failed.abort(failure);
     }
+    if (failure instanceof PlannedEnd) {
+      LOG.info("Reconnecting to {}. {}", config.address(), failure.getMessage());
+      return;
+    }
     ConnectException error = describe(failure);
     Duration wait = backoff.compareTo(config.maxBackoff()) < 0 ? backoff : config.maxBackoff();
     // On one table, each new session would repeat events.

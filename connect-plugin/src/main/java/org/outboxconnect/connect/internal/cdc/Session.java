@@ -44,9 +44,16 @@ final class Session extends StreamingSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
+  private static final long BETWEEN_DRAINS_NANOS = Duration.ofMinutes(1).toNanos();
+
   private enum State {
     /** The slot is streamed. While it lags, {@link Bypass} lets the tables supply the events. */
     STREAMING,
+
+    /**
+     * The tables supply a backlog, because they are faster. A {@link Drain} then ends the session.
+     */
+    DRAINING,
 
     /** The stream keeps failing. The tables supply the events until its next attempt is due. */
     RESTING,
@@ -77,6 +84,7 @@ final class Session extends StreamingSession {
   private volatile boolean isCheckSkipped;
 
   private boolean isHeartbeatSkipped;
+  private @Nullable Drain drain;
   private @Nullable Receipt lastHeartbeat;
   private @Nullable TableThenSlot records;
   private volatile @Nullable Dispatcher dispatcher;
@@ -132,6 +140,13 @@ final class Session extends StreamingSession {
         && bypass.begin(obstacle.get())
         && progress.obstacle.mustRest()) {
       state = State.RESTING;
+    } else if (state == State.STREAMING && obstacle.isEmpty() && bypass.isWorthDraining()) {
+      bypass.beginDrain();
+      state = State.DRAINING;
+      progress.drainNanos = startNanos;
+      drain =
+          new Drain(
+              store, bypass.baselines().get(0).outbox().installation(), store.slot().flushedLsn());
     }
     FilteredStream changes = state == State.STREAMING ? stream() : withoutStream();
     records =
@@ -223,10 +238,19 @@ final class Session extends StreamingSession {
   private void tablesAreDelivered() throws SQLException {
     if (state == State.BROKEN) {
       repairs.request(this::repair);
+    } else if (state == State.DRAINING) {
+      requireNonNull(dispatcher).settleNow();
+      Drain finished = drain;
+      repairs.request(() -> {
+        if (finished != null) {
+          finished.advanceSlot();
+        }
+        throw new PlannedEnd("The backlog is delivered");
+      });
     } else if (services.ticker().nanos() - startNanos >= progress.obstacle.rest().toNanos()
         && !store.slot().isInUse()) {
       progress.obstacle.rested();
-      throw new RetriableException("The slot is tried again");
+      throw new PlannedEnd("The slot is tried again");
     }
   }
 
@@ -241,6 +265,7 @@ final class Session extends StreamingSession {
         && lastHeartbeat == null
         && polled.stream().anyMatch(ChangeEvents::isHeartbeat)) {
       lastHeartbeat = receipt;
+      drain = requireNonNull(records).hasOutlivedFirstWriters() ? drain : null;
     }
     if (services.gate().tracksOutcomes()) {
       heartbeats.sent(polled, receipt);
@@ -290,6 +315,23 @@ final class Session extends StreamingSession {
     findings = checked;
     progress.report(checked);
     bypass.noteStored(store.pendingRows().baselines(fault == null));
+    if (state == State.STREAMING) {
+      endIfBacklogLasts();
+    }
+  }
+
+  /**
+   * Ends the session if the stream lags by a heartbeat interval behind a backlog, so that the next
+   * session drains it. A load near the stream's limit would switch all the time, so drains are a
+   * minute apart.
+   */
+  private void endIfBacklogLasts() throws SQLException {
+    Long lastDrain = progress.drainNanos;
+    if (bypass.lateness.isBehind()
+        && (lastDrain == null || services.ticker().nanos() - lastDrain >= BETWEEN_DRAINS_NANOS)
+        && bypass.isWorthDraining()) {
+      throw new PlannedEnd("The slot has a backlog");
+    }
   }
 
   private void logSkipping(boolean isSkipped) {
@@ -340,7 +382,7 @@ final class Session extends StreamingSession {
           Failures.isUnreadable(failure)
               || (failure instanceof SlotStore.InactiveSlotException && streamEndedUnreadable());
       stop();
-      if (state == State.STREAMING) {
+      if (state == State.STREAMING && !(failure instanceof PlannedEnd)) {
         progress.obstacle.failed(failure, services.ticker().nanos());
       } else if (state == State.BROKEN) {
         progress.obstacle.clear();

@@ -70,7 +70,7 @@ class CapturedEventsIT {
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       // The slot names the old table, so its rows are not settled, and come from the new one too.
-      assertThat(task.await(6)).containsExactly(1, 2, 3, 4, 3, 4);
+      assertThat(task.await(6)).containsExactlyInAnyOrder(1, 2, 3, 4, 3, 4);
       task.pollUntil(() -> !database.has("SELECT 1 FROM moved"));
     }
   }

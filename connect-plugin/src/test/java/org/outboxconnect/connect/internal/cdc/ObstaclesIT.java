@@ -93,7 +93,8 @@ class ObstaclesIT {
         "exactly-once",
         "ALTER SEQUENCE outbox_position_seq CACHE 100",
         "ALTER TABLE outbox DISABLE TRIGGER outbox_order; ALTER TABLE outbox ENABLE TRIGGER outbox_order",
-        "ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete"
+        "ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete; SELECT outbox_regenerate()",
+        "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY"
       })
   void should_wait_for_the_slot_if_the_table_is_no_substitute(String reason) throws Exception {
     boolean isExactlyOnce = reason.equals("exactly-once");

@@ -145,6 +145,9 @@ class SlotTest {
     }
 
     @Override
+    public void advance(long lsn) {}
+
+    @Override
     public void reportGap(String reason) {
       gaps.add(reason);
     }

@@ -175,10 +175,10 @@ class TableRowsIT {
     database.run(
         "SELECT outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 890000))) FROM generate_series(1, 9)");
 
-    PendingStore.Events page = readFirstPage();
+    PendingStore.Page<PendingStore.Stored> page = readFirstPage();
 
-    assertThat(page.rows()).isEqualTo(105);
-    assertThat(page.events()).hasSize(105);
+    assertThat(page.until()).isEqualTo(105);
+    assertThat(page.rows()).hasSize(105);
   }
 
   @Test
@@ -191,22 +191,21 @@ class TableRowsIT {
     String read =
         "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'outbox'";
 
-    assertThat(readFirstPage().events()).hasSize(2_000);
+    assertThat(readFirstPage().rows()).hasSize(125);
 
     Wait.require(
         "the counters of that session",
         Duration.ofSeconds(30),
-        () -> Long.parseLong(database.texts(read).get(0)) >= 4_000);
+        () -> Long.parseLong(database.texts(read).get(0)) >= 125);
     assertThat(Long.parseLong(database.texts(read).get(0))).isLessThan(10_000);
   }
 
-  private PendingStore.Events readFirstPage() throws SQLException {
+  private PendingStore.Page<PendingStore.Stored> readFirstPage() throws SQLException {
     try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
       store.register();
       PendingStore rows = store.pendingRows();
       OutboxName outbox = rows.baselines(false).get(0).outbox();
-      return rows.read(
-          outbox, rows.page(outbox, 0, Long.MAX_VALUE, new long[0]).rows(), Position.NONE);
+      return rows.read(outbox, 0, Long.MAX_VALUE, new long[0], Position.NONE);
     }
   }
 

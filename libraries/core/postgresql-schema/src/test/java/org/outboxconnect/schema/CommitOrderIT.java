@@ -308,7 +308,10 @@ class CommitOrderIT {
     database.run(
         "CREATE PUBLICATION copy FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('copy', 'pgoutput')");
+    SchemaScripts.ADMIN.apply(database.admin());
+    database.run(write("a", 0));
     assertThat(movesAnOvertakenRow()).isTrue();
+    assertThat(database.texts("TABLE outbox_removed")).as("the deleted row").hasSize(1);
     String rows = "SELECT payload, position, first_position FROM outbox ORDER BY position";
     var server = database.server();
     try (TestDatabase subscriber = TestDatabase.withOutbox(19)) {

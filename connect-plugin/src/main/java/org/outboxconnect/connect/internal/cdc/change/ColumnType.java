@@ -3,11 +3,7 @@ package org.outboxconnect.connect.internal.cdc.change;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -41,8 +37,6 @@ public enum ColumnType {
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
   private static final String UTC = "+00";
 
-  private static final DateTimeFormatter MICROSECONDS =
-      new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
   private static final Pattern QUOTED = Pattern.compile("'((?:[^']++|'')*+)'");
   private static final Pattern COMPUTED =
       Pattern.compile("(?i)\\(?[\\w.]+\\(|(current_time|current_date|localtime)\\w*$");
@@ -121,22 +115,6 @@ public enum ColumnType {
         .orElse(OTHER);
   }
 
-  /** Returns the type for a name that the JDBC driver reports. */
-  public static ColumnType withName(String name) {
-    return switch (name) {
-      case "text", "bpchar", "varchar" -> TEXT;
-      case "uuid" -> UUID;
-      case "json", "jsonb" -> JSON;
-      case "timestamptz" -> TIMESTAMPTZ;
-      case "bool" -> BOOLEAN;
-      case "int2", "smallserial" -> SMALLINT;
-      case "int4", "serial" -> INTEGER;
-      case "int8", "bigserial" -> BIGINT;
-      case "bytea" -> BYTEA;
-      default -> OTHER;
-    };
-  }
-
   /**
    * Converts a value from PostgreSQL's text form. The text must come from a database session that
    * uses the time zone UTC and prints {@code bytea} in hexadecimal.
@@ -182,13 +160,13 @@ public enum ColumnType {
     return new String(iso);
   }
 
-  /** Reads a column of a query's result. */
+  /** Reads a column of a query's result. The query must convert a timestamp to text. */
   public @Nullable Object read(ResultSet row, int column) throws SQLException {
     return switch (this) {
       case TEXT, UUID, JSON, OTHER -> row.getString(column);
       case TIMESTAMPTZ -> {
-        OffsetDateTime time = row.getObject(column, OffsetDateTime.class);
-        yield time == null ? null : MICROSECONDS.format(time.toInstant());
+        String text = row.getString(column);
+        yield text == null ? null : isoTime(text);
       }
       case SMALLINT -> row.getObject(column, Short.class);
       case BOOLEAN, INTEGER, BIGINT, BYTEA -> row.getObject(column);

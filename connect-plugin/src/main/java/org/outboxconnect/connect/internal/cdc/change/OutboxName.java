@@ -13,6 +13,10 @@ public record OutboxName(String installation, String schema, String name) {
   }
 
   public String quotedName() {
-    return "\"%s\".\"%s\"".formatted(schema.replace("\"", "\"\""), name.replace("\"", "\"\""));
+    return quote(schema) + "." + quote(name);
+  }
+
+  public static String quote(String identifier) {
+    return '"' + identifier.replace("\"", "\"\"") + '"';
   }
 }

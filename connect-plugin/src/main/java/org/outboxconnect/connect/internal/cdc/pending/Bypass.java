@@ -87,7 +87,24 @@ public final class Bypass {
           "Reading the events of slot [{}] from the table, because {}", config.slot(), obstacle);
       switchTo(true);
     }
-    return isOn();
+    return isPossible() && isOn();
+  }
+
+  /**
+   * Whether the tables should supply a backlog, after which the slot could be advanced. Any thread
+   * may call it.
+   */
+  public boolean isWorthDraining() throws SQLException {
+    return isPossible()
+        && store.pendingRows().hasBacklog()
+        && store.pendingRows().mayAdvanceSlot()
+        && store.pendingRows().mayBypassSlot();
+  }
+
+  /** Lets the tables supply all events, although the stream has no obstacle. */
+  public void beginDrain() throws SQLException {
+    LOG.info("Reading a backlog of slot [{}] from the table", config.slot());
+    switchTo(true);
   }
 
   /** Reacts to a stream that has not delivered the commits before this LSN for too long. */

@@ -33,6 +33,11 @@ public final class Lateness {
     }
   }
 
+  /** Whether the stream has yet to deliver an earlier heartbeat. */
+  public synchronized boolean isBehind() {
+    return awaited != null;
+  }
+
   synchronized Optional<Written> lateHeartbeat() {
     return Optional.ofNullable(waitedNanos >= LATE_NANOS ? awaited : null);
   }

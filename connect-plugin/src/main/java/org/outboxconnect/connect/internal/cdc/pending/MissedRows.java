@@ -95,7 +95,7 @@ final class MissedRows {
   void lookUpGaps() throws SQLException {
     boolean isDone = scan.isComplete(highestArrived);
     while (!isDone && expected.size() < MAX_EXPECTED) {
-      expect(scan.next(highestArrived, known));
+      expect(scan.next(highestArrived, known, this::page));
       isDone = scan.hasReached(Math.min(highestArrived, scan.lastPosition()));
     }
   }
@@ -109,9 +109,10 @@ final class MissedRows {
     if (expected.size() >= MAX_EXPECTED) {
       return;
     }
-    expect(scan.next(Long.MAX_VALUE, known));
+    expect(scan.next(Long.MAX_VALUE, known, this::page));
     if (isTableRead && ticker.nanos() - nextFullSweepNanos >= 0) {
-      PendingStore.Page page = scan.unknownRows(fullSweepAfter, Long.MAX_VALUE, known);
+      PendingStore.Page<PendingStore.Row> page =
+          PendingScan.unknownRows(fullSweepAfter, Long.MAX_VALUE, known, this::page);
       expect(page.rows());
       fullSweepAfter = page.until();
       if (page.until() == Long.MAX_VALUE) {
@@ -119,6 +120,11 @@ final class MissedRows {
         nextFullSweepNanos = ticker.nanos() + FULL_SWEEP_NANOS;
       }
     }
+  }
+
+  private PendingStore.Page<PendingStore.Row> page(long after, long until, long[] skipped)
+      throws SQLException {
+    return store.page(baseline.outbox(), after, until, skipped);
   }
 
   private void expect(List<PendingStore.Row> rows) throws SQLException {

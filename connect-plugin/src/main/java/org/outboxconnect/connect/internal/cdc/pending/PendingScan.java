@@ -28,6 +28,11 @@ final class PendingScan {
     long[] positions(long until);
   }
 
+  /** Reads one page; see {@link PendingStore#page}. */
+  interface Pages<R extends PendingStore.Found> {
+    PendingStore.Page<R> read(long after, long until, long[] skipped) throws SQLException;
+  }
+
   /** The limit of {@link #beyondGap}. A forgotten position only costs another query. */
   private static final int MAX_BEYOND_GAP = 10_000;
 
@@ -64,11 +69,14 @@ final class PendingScan {
    * Returns the next waiting rows up to a position. Each earlier row that was visible together with
    * them has been returned before, or is known. Repeat the call until {@link #hasReached} is true.
    */
-  List<PendingStore.Row> next(long until, Known known) throws SQLException {
+  <R extends PendingStore.Found> List<R> next(long until, Known known, Pages<R> pages)
+      throws SQLException {
     listWriters();
     long after = cursor;
-    PendingStore.Page page =
-        after >= until ? new PendingStore.Page(List.of(), until) : unknownRows(after, until, known);
+    PendingStore.Page<R> page =
+        after >= until
+            ? new PendingStore.Page<>(List.of(), until)
+            : unknownRows(after, until, known, pages);
     if (mayHaveCommittedBelow(after)) {
       // The page can have a later event of an aggregate that such a writer has written too.
       reached = cursor;
@@ -81,16 +89,17 @@ final class PendingScan {
   }
 
   /** Returns a page of the waiting rows that the relay has not read. */
-  PendingStore.Page unknownRows(long after, long until, Known known) throws SQLException {
+  static <R extends PendingStore.Found> PendingStore.Page<R> unknownRows(
+      long after, long until, Known known, Pages<R> pages) throws SQLException {
     // A row is settled before the task forgets it, so the task's own list has to be read first.
     long[] read = known.positions(until);
     long[] skipped = LongStream.of(read).filter(position -> position > after).toArray();
-    PendingStore.Page page = store.page(outbox, after, until, skipped);
-    if (page.rows().stream().noneMatch(PendingStore.Row::hasMoved)) {
+    PendingStore.Page<R> page = pages.read(after, until, skipped);
+    if (page.rows().stream().noneMatch(R::hasMoved)) {
       return page;
     }
     Arrays.sort(read);
-    return new PendingStore.Page(
+    return new PendingStore.Page<>(
         page.rows().stream()
             .filter(row -> Arrays.binarySearch(read, row.key().position()) < 0)
             .toList(),

@@ -26,7 +26,7 @@ final class TableRows {
   private final UnsettledRows unsettled;
   private final Ticker ticker;
   private final PendingScan scan;
-  private List<PendingStore.Row> found = List.of();
+  private List<SourceRecord> found = List.of();
 
   /** The LSN that the standbys must reach before the found rows are sent, or 0 if it is unknown. */
   private long durableAtLsn;
@@ -76,14 +76,18 @@ final class TableRows {
   /** Takes the next step of the pass, and returns the events that can be sent now. */
   List<SourceRecord> next(Position offset) throws SQLException {
     if (found.isEmpty()) {
-      found = scan.next(baseline.position(), this::unsettledPositions);
+      PendingScan.Pages<PendingStore.Stored> pages =
+          (after, until, skipped) -> store.read(baseline.outbox(), after, until, skipped, offset);
+      found =
+          scan.next(baseline.position(), this::unsettledPositions, pages).stream()
+              .<SourceRecord>map(PendingStore.Stored::event)
+              .toList();
       durableAtLsn = 0;
     }
     List<SourceRecord> events = List.of();
     if (!found.isEmpty() && areDurable()) {
-      PendingStore.Events read = store.read(baseline.outbox(), found, offset);
-      found = found.subList(read.rows(), found.size());
-      events = read.events();
+      events = found;
+      found = List.of();
     }
     isInPass = !found.isEmpty() || !scan.hasReached(baseline.position());
     return events;

@@ -141,7 +141,8 @@ public final class TableThenSlot implements Records {
         ticker.sleep(1);
         return List.of();
       }
-      heartbeats.beforePass(bypass.isAheadOfStream());
+      // Under exactly-once, such a heartbeat must not replace the stream's offset.
+      heartbeats.beforePass(bypass.isAheadOfStream() && (slot == null || bypass.isPossible()));
       pass.begin();
       hasFoundRows = false;
       step = Step.READ_TABLES;
@@ -178,6 +179,11 @@ public final class TableThenSlot implements Records {
       startAtBaselines();
     }
     return changes;
+  }
+
+  /** Whether all writers have ended that were open when the baselines came into use. */
+  public boolean hasOutlivedFirstWriters() {
+    return pass.hasOutlivedFirstWriters();
   }
 
   /**

@@ -104,7 +104,14 @@ public final class CdcConnection implements AutoCloseable {
 
   /** Throws unless the role may open a replication connection. */
   static void tryReplication(CdcConfig config) throws SQLException {
-    connectForReplication(config, config.driverProperties()).close();
+    try {
+      connectForReplication(config, config.driverProperties()).close();
+    } catch (SQLException e) {
+      // Without a free WAL sender, the tables can still supply the events.
+      if (!"53300".equals(e.getSQLState())) {
+        throw e;
+      }
+    }
   }
 
   public static Connection connectForReplication(CdcConfig config, Properties properties)

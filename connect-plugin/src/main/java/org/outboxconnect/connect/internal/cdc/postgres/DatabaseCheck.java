@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +63,7 @@ public final class DatabaseCheck {
       SELECT attname, coalesce(nullif(typbasetype, 0), atttypid)::int FROM pg_attribute
       JOIN pg_type AS type ON type.oid = atttypid JOIN pg_class AS class ON class.oid = attrelid
       JOIN pg_namespace AS namespace ON namespace.oid = relnamespace WHERE nspname || '.' || relname = ?
+        AND attnum > 0 AND NOT attisdropped ORDER BY attnum
       """;
 
   private static final String IS_TWO_PHASE =
@@ -140,11 +142,17 @@ public final class DatabaseCheck {
   /** Finds the routed columns of an outbox whose values only Debezium can convert. */
   public static List<Problem> routingProblems(
       CdcConnection database, CdcConfig config, String outbox) throws SQLException {
-    Map<String, ColumnType> types = new HashMap<>();
+    return RoutedColumns.problems(config, outbox, columnTypes(database, outbox));
+  }
+
+  /** Returns the types of a table's columns, in their order. */
+  static Map<String, ColumnType> columnTypes(CdcConnection database, String outbox)
+      throws SQLException {
+    Map<String, ColumnType> types = new LinkedHashMap<>();
     database
         .query(COLUMN_TYPES, row -> Map.entry(row.getString(1), row.getInt(2)), outbox)
         .forEach(column -> types.put(column.getKey(), ColumnType.withOid(column.getValue())));
-    return RoutedColumns.problems(config, outbox, types);
+    return types;
   }
 
   /** Describes a slot that streams a prepared transaction, whatever its reader asks for. */

@@ -46,9 +46,15 @@ public final class Failures {
     return isUndecodable(failure) || lacksWal(failure);
   }
 
-  /** Whether the server lacks a WAL file that the slot needs. */
+  /**
+   * Whether the server lacks a WAL file that the slot needs. Any other missing file has the same
+   * SQLSTATE, so the message must name a segment.
+   */
   public static boolean lacksWal(Throwable failure) {
-    return sqlCause(failure).filter(sql -> "58P01".equals(sql.getSQLState())).isPresent();
+    return sqlCause(failure)
+        .filter(sql -> "58P01".equals(sql.getSQLState()))
+        .filter(sql -> String.valueOf(sql.getMessage()).matches("(?s).*[0-9A-F]{24}.*"))
+        .isPresent();
   }
 
   /**

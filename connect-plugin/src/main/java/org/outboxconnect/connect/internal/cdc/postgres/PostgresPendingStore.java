@@ -1,20 +1,15 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -44,6 +39,13 @@ final class PostgresPendingStore implements PendingStore {
       """
       SELECT pg_snapshot_xmax(snapshot)::text::bigint, ARRAY(SELECT pg_snapshot_xip(snapshot)::text::bigint)
       FROM pg_current_snapshot() AS snapshot
+      """;
+
+  /** Tests whether a publication has only the given tables, apart from those of heartbeats. */
+  private static final String PUBLISHES_ONLY =
+      """
+      SELECT NOT EXISTS (SELECT FROM pg_publication_tables
+        WHERE pubname = ?::name AND tablename <> 'outbox_heartbeat' AND schemaname || '.' || tablename <> ALL (?::text[]))
       """;
 
   private static final String WRITERS =
@@ -112,17 +114,47 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public boolean mayBypassSlot() throws SQLException {
     for (OutboxName outbox : outboxes) {
-      if (!DatabaseCheck.routingProblems(database, config, outbox.plainName()).isEmpty()) {
+      if (!DatabaseCheck.routingProblems(database, config, outbox.plainName()).isEmpty()
+          || !mayRead(outbox)) {
         return false;
       }
     }
+    return !answers("outbox_cdc_may_bypass").contains(false);
+  }
+
+  /** Streaming needs neither the privilege to read a table, nor an exemption from its policies. */
+  private boolean mayRead(OutboxName outbox) throws SQLException {
+    try {
+      database.run("SELECT * FROM %s LIMIT 0".formatted(outbox.quotedName()));
+      return true;
+    } catch (SQLException e) {
+      if ("42501".equals(e.getSQLState())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean hasBacklog() throws SQLException {
+    return answers("outbox_cdc_has_backlog").contains(true);
+  }
+
+  @Override
+  public boolean mayAdvanceSlot() throws SQLException {
+    String[] served = outboxes.stream().map(OutboxName::plainName).toArray(String[]::new);
+    return database.one(PUBLISHES_ONLY, row -> row.getBoolean(1), config.publication(), served)
+        && !answers("outbox_cdc_may_advance").contains(false);
+  }
+
+  /** Calls a function about the slot in each installation. */
+  private List<Boolean> answers(String function) throws SQLException {
+    List<Boolean> answers = new ArrayList<>();
     for (String installation : installations) {
-      String call = "SELECT %s.outbox_cdc_may_bypass(?::text)".formatted(installation);
-      if (!database.one(call, row -> row.getBoolean(1), config.slot())) {
-        return false;
-      }
+      String call = "SELECT %s.%s(?::text)".formatted(installation, function);
+      answers.add(database.one(call, row -> row.getBoolean(1), config.slot()));
     }
-    return true;
+    return answers;
   }
 
   @Override
@@ -166,7 +198,8 @@ final class PostgresPendingStore implements PendingStore {
   }
 
   @Override
-  public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
+  public Page<Row> page(OutboxName outbox, long after, long until, long[] skipped)
+      throws SQLException {
     return database.one(
         "SELECT positions, ids::text[], aggregates, scanned_until, first_positions FROM %s.outbox_cdc_waiting(?::text, ?::regclass, ?, ?, ?::bigint[], ?)"
             .formatted(outbox.installation()),
@@ -179,12 +212,12 @@ final class PostgresPendingStore implements PendingStore {
         PAGE_ROWS);
   }
 
-  private static Page pageOf(String outbox, ResultSet row) throws SQLException {
+  private static Page<Row> pageOf(String outbox, ResultSet row) throws SQLException {
     Long[] positions = (Long[]) row.getArray(1).getArray();
     String[] ids = (String[]) row.getArray(2).getArray();
     String[] aggregates = (String[]) row.getArray(3).getArray();
     Long[] first = (Long[]) row.getArray(5).getArray();
-    return new Page(
+    return new Page<>(
         IntStream.range(0, positions.length)
             .mapToObj(
                 i -> new Row(new RowKey(outbox, first[i], ids[i]), positions[i], aggregates[i]))
@@ -214,24 +247,10 @@ final class PostgresPendingStore implements PendingStore {
   }
 
   @Override
-  public Events read(OutboxName outbox, List<Row> found, Position offset) throws SQLException {
-    Map<RowKey, SourceRecord> byKey = new HashMap<>(2 * found.size());
-    long lastPosition = Long.MIN_VALUE;
-    for (PostgresRows.Stored stored :
-        rows.read(outbox, found.stream().mapToLong(Row::position).toArray(), offset)) {
-      byKey.put(requireNonNull(stored.event().rowKey()), stored.event());
-      lastPosition = Math.max(lastPosition, stored.position());
-    }
-    List<SourceRecord> events = new ArrayList<>(byKey.size());
-    int count = 0;
-    while (count < found.size()
-        && (byKey.isEmpty() || found.get(count).position() <= lastPosition)) {
-      SourceRecord event = byKey.get(found.get(count++).key());
-      if (event != null) {
-        events.add(event);
-      }
-    }
-    return new Events(count, events);
+  public Page<Stored> read(
+      OutboxName outbox, long after, long until, long[] skipped, Position offset)
+      throws SQLException {
+    return rows.read(outbox, after, until, skipped, offset);
   }
 
   @Override

@@ -3,123 +3,187 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
-import org.outboxconnect.contract.internal.Queries.RowMapper;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Stored;
 
-/** Reads pending rows of an outbox table as events. Only the task's thread uses it. */
+/** Reads pending rows of the outbox tables as events. Only the task's thread uses it. */
 final class PostgresRows {
 
   private static final int BYTES_PER_PAGE = 4 << 20;
+  private static final int MAX_ROWS = 2_000;
 
   /**
-   * Reads the pending rows with the given positions, up to the row at which their size exceeds a
-   * limit. The size is that of the text, because a stored value can be compressed. The subquery
-   * stops at that row, so it does not measure the rest.
+   * The row limit of the first page. The server converts all rows within the limit to text, even
+   * those that do not fit into the page. So the limit starts low, and doubles after each page that
+   * had room.
+   */
+  private static final int FIRST_ROWS = 125;
+
+  /**
+   * Reads the next pending rows, up to the row at which their size exceeds a limit. The size is
+   * that of the text, because a stored value can be compressed. A row that the relay must not send
+   * comes without its payload, and only shows how far the page reaches. Two rows can share a
+   * position after the sequence was reset, so a page never ends between them.
    *
    * <p>The first statement forces the use of the index. Otherwise, a plan that was cached while the
    * table was empty would scan a whole backlog for each page.
    */
   private static final String PAGE =
       """
-      SELECT set_config('enable_seqscan', 'off', true);
-      SELECT * FROM %1$s WHERE published_at IS NULL AND position = ANY (?::bigint[]) AND position <= coalesce((
-        SELECT position FROM (
-          SELECT position, sum(pg_column_size(event.*) + octet_length(concat(payload, headers)))
-            OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes
-          FROM %1$s AS event WHERE published_at IS NULL AND position = ANY (?::bigint[])) AS sized
-        WHERE bytes > ? LIMIT 1), 9223372036854775807)
+      SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true);
+      SELECT * FROM (
+        SELECT *, sum(outbox_bytes) OVER (ORDER BY outbox_place GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS outbox_before FROM (
+          SELECT *, %4$s AS outbox_bytes FROM (
+            SELECT %3$s, outbox_is_wanted, position AS outbox_place FROM (
+              SELECT *, position NOT IN (SELECT unnest(?::bigint[]))
+                AND (position, id) NOT IN (SELECT * FROM %1$s.outbox_cdc_excluded(?::text, ?::regclass, ?, ?, ?)) AS outbox_is_wanted
+              FROM %2$s WHERE published_at IS NULL AND position > ? AND position <= ?
+              ORDER BY position FETCH FIRST (?) ROWS WITH TIES) AS next
+            OFFSET 0) AS converted) AS sized) AS summed
+      WHERE coalesce(outbox_before, 0) < %5$d
       """;
-
-  /** The event of a row, and the row's current position. */
-  record Stored(CdcEvent event, long position) {}
-
-  private record Layout(OutboxName table, List<String> names, List<ColumnType> types) {}
 
   private final CdcConnection database;
   private final Catalog catalog;
+  private final CdcConfig config;
   private final ChangeEvents events;
-  private final Map<Layout, ChangeEvents.Table> tables = new HashMap<>();
+  private final Map<OutboxName, Reader> readers = new HashMap<>();
 
   PostgresRows(CdcConnection database, Catalog catalog, CdcConfig config) {
     this.database = database;
     this.catalog = catalog;
+    this.config = config;
     this.events = new ChangeEvents(config);
   }
 
-  /**
-   * Reads the pending rows with the lowest of these positions, as many as fit into the heap
-   * together. The result has no particular order. Each record gets the given offset.
-   */
-  List<Stored> read(OutboxName outbox, long[] positions, Position offset) throws SQLException {
-    return database
-        .queryBoth(
-            PAGE.formatted(outbox.quotedName()),
-            setting -> true,
-            new EventMapper(outbox, offset),
-            positions,
-            positions,
-            BYTES_PER_PAGE)
-        .second();
-  }
-
-  /** Converts the rows of one result, and examines its columns only once. */
-  private final class EventMapper implements RowMapper<Stored> {
-    private final OutboxName outbox;
-    private final Position offset;
-    private ChangeEvents.@Nullable Table known;
-
-    EventMapper(OutboxName outbox, Position offset) {
-      this.outbox = outbox;
-      this.offset = offset;
-    }
-
-    @Override
-    public Stored map(ResultSet row) throws SQLException {
-      ChangeEvents.Table table = known == null ? tableOf(outbox, row.getMetaData()) : known;
-      known = table;
-      @Nullable Object[] values = new Object[table.types().size()];
-      for (int i = 0; i < values.length; i++) {
-        values[i] = table.types().get(i).read(row, i + 1);
-      }
-      int position = row.findColumn("position") - 1;
-      int first = row.findColumn("first_position") - 1;
-      long current = (Long) requireNonNull(values[position]);
-      // The event shows the row as it was inserted, like its change in the slot.
-      if (values[first] != null) {
-        values[position] = values[first];
-        values[first] = null;
-      }
-      return new Stored(events.storedRow(table, values, offset, CdcEvent.Source.TABLE), current);
-    }
-  }
-
-  private ChangeEvents.Table tableOf(OutboxName outbox, ResultSetMetaData metadata)
+  Page<Stored> read(OutboxName outbox, long after, long until, long[] skipped, Position offset)
       throws SQLException {
-    Map<String, ColumnType> types = new LinkedHashMap<>();
-    for (int i = 1; i <= metadata.getColumnCount(); i++) {
-      types.put(metadata.getColumnName(i), ColumnType.withName(metadata.getColumnTypeName(i)));
+    Reader reader = readers.get(outbox);
+    if (reader == null) {
+      reader = new Reader(outbox);
+      readers.put(outbox, reader);
     }
-    Layout layout = new Layout(outbox, List.copyOf(types.keySet()), List.copyOf(types.values()));
-    ChangeEvents.Table table = tables.get(layout);
-    if (table == null) {
-      Map<String, Column> columns = catalog.columns(outbox.schema(), outbox.name());
-      table = events.table(outbox.schema(), outbox.name(), types, columns);
-      tables.put(layout, table);
+    return reader.read(after, until, skipped, offset);
+  }
+
+  /** A row of the result. Its event is null if the relay must not send it. */
+  private record Examined(@Nullable CdcEvent event, long position, long bytes) {}
+
+  /** Reads one outbox, with the columns that it had at the first read. */
+  private final class Reader {
+    private final OutboxName outbox;
+    private final Map<String, ColumnType> types;
+    private final String query;
+    private ChangeEvents.@Nullable Table table;
+    private int limit = FIRST_ROWS;
+
+    Reader(OutboxName outbox) throws SQLException {
+      this.outbox = outbox;
+      this.types = DatabaseCheck.columnTypes(database, outbox.plainName());
+      this.query =
+          PAGE.formatted(
+              outbox.installation(),
+              outbox.quotedName(),
+              types.keySet().stream().map(this::selected).collect(Collectors.joining(", ")),
+              types.keySet().stream().map(this::sizeOf).collect(Collectors.joining(" + ")),
+              BYTES_PER_PAGE);
     }
-    return table;
+
+    /** Selects a column as it was inserted, which is how the slot shows it. */
+    private String selected(String column) {
+      String name = OutboxName.quote(column);
+      String value =
+          switch (column) {
+            case "position" -> "coalesce(first_position, position)";
+            case "first_position" -> "NULL::bigint";
+            default ->
+                switch (requireNonNull(types.get(column))) {
+                  case JSON, TIMESTAMPTZ, UUID ->
+                      "CASE WHEN outbox_is_wanted THEN %s::text END".formatted(name);
+                  default -> name;
+                };
+          };
+      return value + " AS " + name;
+    }
+
+    private String sizeOf(String column) {
+      String function =
+          switch (requireNonNull(types.get(column))) {
+            case JSON, TEXT, BYTEA -> "octet_length";
+            default -> "pg_column_size";
+          };
+      return "coalesce(%s(%s), 0)".formatted(function, OutboxName.quote(column));
+    }
+
+    Page<Stored> read(long after, long until, long[] skipped, Position offset) throws SQLException {
+      List<Examined> examined =
+          database
+              .queryBoth(
+                  query,
+                  settings -> true,
+                  row -> examine(row, offset),
+                  skipped,
+                  config.slot(),
+                  outbox.quotedName(),
+                  after,
+                  until,
+                  limit,
+                  after,
+                  until,
+                  limit)
+              .second();
+      List<Stored> rows = new ArrayList<>(examined.size());
+      long bytes = 0;
+      for (Examined row : examined) {
+        bytes += row.bytes;
+        if (row.event != null) {
+          rows.add(new Stored(row.event, row.position));
+        }
+      }
+      boolean isCut = bytes >= BYTES_PER_PAGE;
+      boolean isFull = isCut || examined.size() >= limit;
+      if (isFull) {
+        limit = isCut ? examined.size() : Math.min(MAX_ROWS, 2 * limit);
+      }
+      return new Page<>(rows, isFull ? examined.get(examined.size() - 1).position : until);
+    }
+
+    private Examined examine(ResultSet row, Position offset) throws SQLException {
+      int columns = types.size();
+      CdcEvent event = row.getBoolean(columns + 1) ? eventOf(row, offset) : null;
+      return new Examined(event, row.getLong(columns + 2), row.getLong(columns + 3));
+    }
+
+    private CdcEvent eventOf(ResultSet row, Position offset) throws SQLException {
+      ChangeEvents.Table known = table;
+      if (known == null) {
+        known =
+            events.table(
+                outbox.schema(),
+                outbox.name(),
+                types,
+                catalog.columns(outbox.schema(), outbox.name()));
+        table = known;
+      }
+      @Nullable Object[] values = new Object[types.size()];
+      for (int i = 0; i < values.length; i++) {
+        values[i] = known.types().get(i).read(row, i + 1);
+      }
+      return events.storedRow(known, values, offset, CdcEvent.Source.TABLE);
+    }
   }
 }

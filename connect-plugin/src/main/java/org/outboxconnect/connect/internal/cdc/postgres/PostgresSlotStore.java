@@ -206,6 +206,15 @@ final class PostgresSlotStore implements SlotStore {
   }
 
   @Override
+  public void advance(long lsn) throws SQLException {
+    try (CdcConnection advancing = CdcConnection.open(config)) {
+      String call = "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)";
+      advancing.whileDecoding(
+          () -> advancing.query(call, row -> true, config.slot(), PgOutput.lsnText(lsn)));
+    }
+  }
+
+  @Override
   public void recordUndecodable() throws SQLException {
     inEachInstallation("outbox_cdc_undecodable(?::text)", config.slot());
   }

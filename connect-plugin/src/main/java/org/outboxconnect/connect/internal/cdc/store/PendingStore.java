@@ -1,9 +1,11 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
-import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
@@ -18,16 +20,26 @@ public interface PendingStore {
   /** How many code points of an aggregate's ID a {@link Row} has. */
   int AGGREGATE_PREFIX = 100;
 
-  /**
-   * A waiting row, with the beginning of its aggregate's ID.
-   *
-   * @param position the row's current position, which decides its order. It differs from the one in
-   *     the key if the row has moved
-   */
-  record Row(RowKey key, long position, String aggregatePrefix) {
+  /** A waiting row. */
+  interface Found {
+    RowKey key();
 
-    public boolean hasMoved() {
-      return position != key.position();
+    /** The row's current position, which decides its order. A moved row's key has another one. */
+    long position();
+
+    default boolean hasMoved() {
+      return position() != key().position();
+    }
+  }
+
+  /** A waiting row, with the beginning of its aggregate's ID. */
+  record Row(RowKey key, long position, String aggregatePrefix) implements Found {}
+
+  /** A waiting row with its event. */
+  record Stored(CdcEvent event, long position) implements Found {
+    @Override
+    public RowKey key() {
+      return requireNonNull(event.rowKey());
     }
   }
 
@@ -36,7 +48,7 @@ public interface PendingStore {
    *
    * @param until the position up to which the page has all waiting rows that were visible
    */
-  record Page(List<Row> rows, long until) {}
+  record Page<R extends Found>(List<R> rows, long until) {}
 
   /**
    * An open transaction that writes to an outbox.
@@ -87,14 +99,6 @@ public interface PendingStore {
   }
 
   /**
-   * The events of the first rows of a list.
-   *
-   * @param rows how many rows of the list the result covers. A row that is not pending any more has
-   *     no event
-   */
-  record Events(int rows, List<SourceRecord> events) {}
-
-  /**
    * Makes this connection the only reader of the slot's outboxes, or throws a transient error if
    * they have one. While they have a reader, {@code outboxctl install} records no baselines.
    */
@@ -118,17 +122,22 @@ public interface PendingStore {
    */
   void bypassSlot(boolean isOn) throws SQLException;
 
+  /** Whether so many rows wait that the table supplies them faster than the slot. */
+  boolean hasBacklog() throws SQLException;
+
+  /** Whether it is proven that the slot has no event that exists only in the WAL. */
+  boolean mayAdvanceSlot() throws SQLException;
+
   Writers writers(OutboxName outbox) throws SQLException;
 
   Snapshot snapshot() throws SQLException;
 
   /**
-   * Returns the waiting rows after a position, up to {@code until} or a limit. A range that ends at
-   * the baseline has only the rows that the table supplies.
+   * Returns the waiting rows after a position, up to {@code until} or a limit.
    *
    * @param skipped positions to leave out
    */
-  Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException;
+  Page<Row> page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException;
 
   /** Returns the state of each row, in the order of the keys. */
   List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException;
@@ -137,12 +146,11 @@ public interface PendingStore {
   long flush(OutboxName outbox) throws SQLException;
 
   /**
-   * Reads as many of the first rows as fit into the heap together. Each record gets the given
-   * offset.
-   *
-   * @param rows in the order of their positions
+   * Like {@link #page}, but returns the events of the rows that the table supplies, as many as fit
+   * into the heap together. Each record gets the given offset.
    */
-  Events read(OutboxName outbox, List<Row> rows, Position offset) throws SQLException;
+  Page<Stored> read(OutboxName outbox, long after, long until, long[] skipped, Position offset)
+      throws SQLException;
 
   /**
    * Drops the slot if it is invalidated or undecodable, and creates it if it is missing and its

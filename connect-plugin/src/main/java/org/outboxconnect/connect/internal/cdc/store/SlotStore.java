@@ -76,6 +76,9 @@ public interface SlotStore {
    */
   void recordConfirmation(long lsn) throws SQLException;
 
+  /** Moves the idle slot to an LSN without reading it. It does not block the other methods. */
+  void advance(long lsn) throws SQLException;
+
   void recordUndecodable() throws SQLException;
 
   /** Records why the stream does not deliver, or with null that it delivers again. */

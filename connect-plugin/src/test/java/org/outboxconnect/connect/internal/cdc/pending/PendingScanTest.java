@@ -91,7 +91,11 @@ class PendingScanTest {
     }
 
     private void readPage(PendingScan scan) throws SQLException {
-      for (PendingStore.Row row : scan.next(Long.MAX_VALUE, until -> new long[0])) {
+      for (PendingStore.Row row :
+          scan.next(
+              Long.MAX_VALUE,
+              until -> new long[0],
+              (after, until, skipped) -> store().page(OUTBOX, after, until, skipped))) {
         long position = row.key().position();
         assertThat(returned.containsAll(predecessors.get(position)))
             .as("seed %d: row %d is in order", seed, position)
@@ -157,10 +161,10 @@ class PendingScanTest {
               .collect(Collectors.toSet()));
     }
 
-    private PendingStore.Page page(long after, long until) {
+    private PendingStore.Page<PendingStore.Row> page(long after, long until) {
       int limit = 1 + random.nextInt(8);
       List<Long> examined = visible.tailSet(after, false).stream().limit(limit).toList();
-      return new PendingStore.Page(
+      return new PendingStore.Page<>(
           examined.stream()
               .filter(position -> !returned.contains(position))
               .map(position ->
