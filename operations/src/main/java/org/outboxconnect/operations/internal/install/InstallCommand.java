@@ -303,11 +303,11 @@ public final class InstallCommand extends Subcommand {
     OutboxProblem problem = target.planned().problem(context.database());
     context.output().field("outbox", table);
     warnOfGaps(context);
-    // A connector that is running may just be creating the slot.
+    // A running connector may just be creating the slot, and returns to a stalled one by itself.
     if (problem != null
         && (problem.isAboutTopic()
             || problem.isAboutOrder()
-            || problem.code().equals("slot_incomplete"))) {
+            || problem.code().matches("slot_incomplete|slot_stalled"))) {
       context.output().warning(problem.text());
     } else if (problem != null) {
       throw CommandException.refused(problem.text(), problem.remedy());

@@ -43,9 +43,9 @@ import picocli.CommandLine.Option;
     })
 public final class RecoverCommand extends Subcommand {
 
-  /** The faults that the connector repairs by itself, while it delivers from the table. */
+  /** The faults after which the connector returns to its slot without a command. */
   private static final String[] HEALED = {
-    "slot_missing", "slot_invalidated", "slot_undecodable", "slot_incomplete"
+    "slot_missing", "slot_invalidated", "slot_undecodable", "slot_incomplete", "slot_stalled"
   };
 
   /**
@@ -227,7 +227,7 @@ public final class RecoverCommand extends Subcommand {
     }
   }
 
-  /** Waits while a connector replaces a broken slot, which it does by itself. */
+  /** Waits while a connector replaces a broken slot or returns to a stalled one by itself. */
   private static void awaitSlot(Control control, Diagnosis diagnosis) throws Exception {
     control.await(() ->
         !diagnosis.outbox.hasProblem(control.context().database(), HEALED)

@@ -67,6 +67,23 @@ class AgreementIT {
   }
 
   @Test
+  void should_only_warn_of_a_stalled_slot_while_events_are_on_time() throws Exception {
+    withSlotThatIsUpToDate();
+    db.run(
+        "INSERT INTO outbox_slots (slot_name) VALUES ('outbox') ON CONFLICT DO NOTHING",
+        "SELECT outbox_cdc_bypass('outbox', true), outbox_cdc_obstacle('outbox', 'it lags')");
+
+    assertThat(ctl().run("status").exits(1).out()).contains("slot_stalled", "from the table");
+    assertThat(ctl().run("doctor").exits(1).out())
+        .contains("WARNING outbox-problem", "remove the obstacle")
+        .doesNotContain("ERROR", "outboxctl recover");
+    assertThat(ctl().run("recover", "--yes").exits(1).text())
+        .contains("it lags")
+        .doesNotContain("working slot");
+    assertThat(ctl().run("install", "--yes").exits(0).text()).contains("is installed", "it lags");
+  }
+
+  @Test
   void should_not_blame_the_order_for_late_events() throws Exception {
     withSlotThatIsUpToDate();
     db.run(

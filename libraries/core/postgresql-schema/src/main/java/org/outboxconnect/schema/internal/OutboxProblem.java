@@ -92,6 +92,8 @@ public record OutboxProblem(String code, String text) {
       case "slot_missing", "slot_invalidated", "slot_undecodable" ->
           "start or resume the connector, which creates a new slot by itself once Kafka accepts its records; if this lasts, run "
               + outboxctl.of("install");
+      case "slot_stalled" ->
+          "remove the obstacle that the problem names, and keep the connector running, which then returns to the slot by itself";
       case "slot_dropped" ->
           "when the upgrade or move for which the slot was dropped is complete, run "
               + outboxctl.of("recover");

@@ -146,10 +146,18 @@ public record RelayStatus(
     return !relay.equals("unknown") || possibleGap != null || isPublished;
   }
 
-  /** Whether a fault of the slot or publication makes the connector deliver from the table. */
+  /**
+   * Whether a fault of the slot or publication makes the connector deliver from the table. With a
+   * {@linkplain #hasStalledSlot stalled slot}, the events can also wait, which their delay shows.
+   */
   public boolean readsTable() {
     return problemCode != null
         && (problemCode.startsWith("slot_") || problemCode.startsWith("publication_"));
+  }
+
+  /** Whether the slot is intact, but its connector has reported that it gets no events from it. */
+  public boolean hasStalledSlot() {
+    return "slot_stalled".equals(problemCode);
   }
 
   /** Whether the table can have events in the wrong order, which does not keep them from Kafka. */

@@ -65,6 +65,14 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
               List.of(
                   commands.forOutbox(
                       "Read why, because a restart does not release them: ", "status", status))));
+    } else if (status.hasStalledSlot()) {
+      return Optional.of(
+          late(
+              "the slot does not deliver (slot_stalled), and they are not being sent from the table",
+              List.of(
+                  commands.forOutbox(
+                      "Remove the obstacle that the problem names: ", "status", status),
+                  commands.request("Check that the connector is running", "GET", "/status"))));
     } else if (status.isPolling() && commands.connector() == null) {
       return Optional.of(behindPolling(status));
     }

@@ -134,6 +134,7 @@ final class ProgressRules {
    */
   static Optional<Judgement> idlePinned(Situation now) {
     if (!now.isLogical()
+        || now.isBypassed()
         || !now.isResponsive()
         || !now.isDecoded()
         || !now.isBehind(now.segmentBytes())

@@ -65,7 +65,10 @@ public final class SingleSampleRules {
     boolean isOneTable = sample.outboxesOf(slot.name()).stream().allMatch(OutboxSample::isOneTable);
     boolean mayBeLate =
         sample.outboxesOf(slot.name()).stream()
-            .filter(outbox -> outbox.status() == null || !outbox.status().readsTable())
+            .filter(outbox ->
+                outbox.status() == null
+                    || !outbox.status().readsTable()
+                    || outbox.status().hasStalledSlot())
             .map(outbox -> Delay.reported(outbox, limits))
             .anyMatch(delay -> delay.isEmpty() || delay.get().severity(limits) != Severity.OK);
     return Diagnosis.of(

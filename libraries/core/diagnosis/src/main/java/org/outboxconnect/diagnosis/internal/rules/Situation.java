@@ -155,7 +155,7 @@ record Situation(
 
   /**
    * Whether the connector delivers on time from the table, because the slot or its publication has
-   * a fault. The slot is then unused, although the connector works.
+   * a fault. The slot is then unused or stands still, although the connector works.
    */
   boolean isBypassed() {
     RelayStatus status = status();

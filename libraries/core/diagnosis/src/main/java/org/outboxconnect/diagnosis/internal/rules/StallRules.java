@@ -58,6 +58,9 @@ final class StallRules {
                     checkpoint.filter(age ->
                         reached(age, timeout.multipliedBy(now.limits().checkpointStalled()))))
                 .isPresent();
+    if (now.isBypassed() && !stalled) {
+      return Optional.empty();
+    }
     return now.draft(
             Condition.FROZEN_CONSUMER,
             stalled || reached(total, now.limits().silentCritical())
@@ -219,7 +222,8 @@ final class StallRules {
         now.isBehind(now.segmentBytes()) || now.waiting().filter(age -> !age.isZero()).isPresent();
     if (now.history().sessions(window) < RECONNECTS
         || !reached(now.history().unconfirmed(), now.limits().confirmFlat())
-        || !pending) {
+        || !pending
+        || now.isBypassed()) {
       return Optional.empty();
     }
     Set<String> names = now.history().applications(window);
@@ -249,6 +253,7 @@ final class StallRules {
    */
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()
+        || now.isBypassed()
         || !now.isDecoded()
         || !now.isUnconfirmed()
         || !(now.waitsFor(now.limits().confirmFlat())

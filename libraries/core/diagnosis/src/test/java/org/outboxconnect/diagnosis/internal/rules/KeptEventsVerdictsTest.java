@@ -69,6 +69,28 @@ class KeptEventsVerdictsTest {
   }
 
   @Test
+  void should_report_a_silent_reader_of_a_stalled_slot_only_if_events_are_late() {
+    scene.look.relay = status("slot_stalled", Duration.ZERO);
+    assertThat(scene.run(LONG, look -> look.write(MB)).judgements())
+        .noneMatch(found -> found.cause().contains("not being published"))
+        .noneMatch(found -> found.severity() == Severity.CRITICAL);
+
+    scene.look.relay = status("slot_stalled", LONG);
+    assertThat(scene.next(look -> look.write(MB)))
+        .matches(says(Verdict.FROZEN_CONSUMER, Severity.CRITICAL));
+  }
+
+  @Test
+  void should_name_a_stalled_slot_if_events_are_late() {
+    scene.look.relay = status("slot_stalled", LONG);
+
+    assertThat(diagnose(scene.next(Look::consume)))
+        .filteredOn(found -> found.kind() == Condition.OLDEST_UNPUBLISHED_TOO_OLD)
+        .singleElement()
+        .satisfies(late -> assertThat(late.cause()).contains("slot_stalled"));
+  }
+
+  @Test
   void should_blame_the_connector_if_events_are_late_beside_a_missing_slot() {
     scene.look.relay = status("slot_missing", LONG);
 
@@ -80,6 +102,7 @@ class KeptEventsVerdictsTest {
   @ParameterizedTest
   @CsvSource({
     "slot_undecodable, NEEDS_REPAIR,    WARNING",
+    "slot_stalled,     NEEDS_REPAIR,    WARNING",
     "relay_unknown,    NEEDS_REPAIR,    WARNING",
     "sequence_cached,  NEEDS_REPAIR,    WARNING",
     "order_move_failed, NEEDS_REPAIR,   WARNING",
