@@ -33,8 +33,9 @@ public final class OutboxCdcSource extends SlotConnector {
       then deletes a transient row, and marks any other row as published. Only the slot that is \
       registered for an outbox does that. A second slot on the same table merely streams.
 
-      **Reading from the table.** The connector reads from the table whatever the slot cannot \
-      supply, before any newer change. Those events keep their commit order, but can \
+      **Reading from the table.** The connector reads from the table whatever the slot does not \
+      deliver, before any newer change, with \
+      [a few exceptions](../operations/slot-recovery.md#when-events-wait-instead). Those events keep their commit order, but can \
       arrive twice, also under exactly-once. Once Kafka acknowledges, the connector recreates a \
       slot that is missing, invalidated or undecodable, unless `outboxctl drop-slot` has dropped \
       it. It does not repair a publication, but keeps delivering from the table until you do.
