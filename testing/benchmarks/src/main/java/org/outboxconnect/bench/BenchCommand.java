@@ -26,6 +26,7 @@ import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
 import org.outboxconnect.bench.recovery.Kind;
 import org.outboxconnect.bench.recovery.RecoveryBenchmark;
+import org.outboxconnect.bench.relay.Shape;
 import org.outboxconnect.bench.smt.SmtBenchmark;
 import org.outboxconnect.bench.writer.WriterBenchmark;
 import picocli.CommandLine;
@@ -61,7 +62,7 @@ final class BenchCommand implements Callable<Integer> {
 
   private static final List<String> BUILT =
       List.of("pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "recovery");
-  private static final int BACKLOG = 150_000;
+  private static final int BACKLOG = 200_000;
   private static final Map<String, Integer> EVENTS =
       Map.ofEntries(
           Map.entry("polling", 100_000),
@@ -124,7 +125,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--events",
       paramLabel = "N",
       description =
-          "Events of a backlog, default 150000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
+          "Events of a backlog, default 200000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
               + " 2000000, of which up to 100000 are replayed; recovery: 300000); writer: of a series with"
               + " ten in a call, default 20000, the other series make as many calls. JMH has its own"
               + " number.")
@@ -153,7 +154,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--held",
       description =
-          "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
+          "pipeline: only batched_drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
   private boolean held;
 
   @Option(
@@ -182,9 +183,16 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "SIDE",
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
-              + " print CPU time per event by thread group. Sides: ours, direct, debezium, bare,"
+              + " print their times, CPU time per event by thread group, and the ratio of the first two. Sides: ours, direct, debezium, bare,"
               + " exactly_once, plain_path.")
   private List<Contender> drains = new ArrayList<>();
+
+  @Option(
+      names = "--shape",
+      paramLabel = "SHAPE",
+      description =
+          "With --drain: single (one event and one business row in each transaction, the default), batched (100 events in each), or lost_slot (single, after our slot was dropped).")
+  private @Nullable Shape shape;
 
   @Option(
       names = "--set",
@@ -235,7 +243,8 @@ final class BenchCommand implements Callable<Integer> {
       System.out.println("QUICK");
     }
     if (!drains.isEmpty()) {
-      DrainProfile.print(root, drains, settings, events, pairs);
+      DrainProfile.print(
+          root, drains, settings, shape == null ? Shape.SINGLE : shape, events, pairs);
       return 0;
     }
     Report report = measure();
@@ -289,11 +298,11 @@ final class BenchCommand implements Callable<Integer> {
           spec.commandLine(), "--held needs pipeline without --update-docs");
     }
     if (drains.isEmpty()
-        ? !settings.isEmpty()
+        ? (!settings.isEmpty() || shape != null)
         : (!name.equals("pipeline") || check || updateDocs)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--set needs --drain, which needs pipeline without --check and --update-docs");
+          "--shape or --set needs --drain, which needs pipeline without --check and --update-docs");
     }
   }
 

@@ -20,6 +20,11 @@ public enum Contender {
     return label() + "_" + figure;
   }
 
+  /** Whether it reads the table after its slot was dropped. */
+  boolean survivesLostSlot() {
+    return this == OURS || this == DIRECT || this == EXACTLY_ONCE || this == PLAIN_PATH;
+  }
+
   String label() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -10,10 +10,9 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.bare.BareLoopProcess;
-import org.outboxconnect.bench.pairing.VoidRunException;
 import org.outboxconnect.bench.relay.BenchStack;
 import org.outboxconnect.bench.relay.ConnectorControl;
-import org.outboxconnect.bench.relay.DrainClock;
+import org.outboxconnect.bench.relay.DrainTimes;
 import org.outboxconnect.bench.relay.Latency;
 import org.outboxconnect.bench.relay.OneTableSide;
 import org.outboxconnect.bench.relay.OursSide;
@@ -21,6 +20,7 @@ import org.outboxconnect.bench.relay.RelayControl;
 import org.outboxconnect.bench.relay.RelayRun;
 import org.outboxconnect.bench.relay.RelaySide;
 import org.outboxconnect.bench.relay.RunningRelay;
+import org.outboxconnect.bench.relay.Shape;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
@@ -68,28 +68,13 @@ final class Contenders implements AutoCloseable {
   }
 
   /**
-   * Drains a backlog through the slot, and returns the rate and the CPU times, with the deletes.
+   * Drains a backlog, and returns its times and the CPU times. With our default connector, both run
+   * until the slot has passed the backlog.
    */
-  Drain drain(Contender contender, RunningRelay relay, int backlog) throws Exception {
-    DrainClock clock = new DrainClock();
+  Drain drain(Contender contender, RunningRelay relay, Shape shape, int backlog) throws Exception {
     CpuByGroup cpu = new CpuByGroup(stack(contender), relay.pid());
-    long baseline = baseline(contender);
-    long end = relay.drain(backlog, clock.andThen(cpu));
-    Drain drain = new Drain(clock.eventsPerSecondUntil(end), cpu.microsPerEvent());
-    if (baseline(contender) != baseline) {
-      throw new VoidRunException("expected a drain through the slot, found one from the table");
-    }
-    return drain;
-  }
-
-  /** The position up to which our relay reads the table instead of its slot; 0 for other relays. */
-  private long baseline(Contender contender) throws IOException, SQLException {
-    if (!(sides.get(contender) instanceof OursSide)) {
-      return 0;
-    }
-    try (LiveDatabase database = openDatabase(contender)) {
-      return database.baseline();
-    }
+    DrainTimes times = relay.timedDrain(shape, backlog, contender == Contender.OURS, cpu);
+    return new Drain(times, cpu.microsPerEvent());
   }
 
   /** Opens a connection to the database of a relay. The caller closes it. */
@@ -195,5 +180,5 @@ final class Contenders implements AutoCloseable {
   /**
    * One drained backlog, with microseconds of CPU per event for each group of {@link CpuByGroup}.
    */
-  record Drain(double eventsPerSecond, Map<String, Double> cpuMicros) {}
+  record Drain(DrainTimes times, Map<String, Double> cpuMicros) {}
 }

@@ -42,11 +42,6 @@ final class LiveDatabase implements AutoCloseable {
     return number("SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint");
   }
 
-  /** The position up to which our relay reads the table, or -1 if it has not stored one. */
-  long baseline() throws SQLException {
-    return number("SELECT coalesce(max(baseline), -1) FROM outbox_baselines");
-  }
-
   /** Waits until our relay has deleted the rows of all events. */
   void awaitDeletes() {
     Wait.require(

@@ -12,8 +12,10 @@ import java.util.Objects;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Side;
+import org.outboxconnect.bench.relay.DrainTimes;
 import org.outboxconnect.bench.relay.Latency;
 import org.outboxconnect.bench.relay.RunningRelay;
+import org.outboxconnect.bench.relay.Shape;
 
 /**
  * From commit to consumer: drain of a backlog, latency at a steady rate, and CPU. Our connectors
@@ -30,9 +32,6 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Each live relay runs this long before the discarded first pair. */
   private static final int LIVE_WARM_UP_SECONDS = 20;
-
-  /** Writing one event per transaction is slow, so that backlog is this many times smaller. */
-  private static final int SINGLE_EVENT_DIVISOR = 3;
 
   private static final int LARGE_BACKLOG_FACTOR = 10;
 
@@ -157,7 +156,9 @@ public final class PipelineBenchmark implements Benchmark {
       relay.drainThroughput(backlog); // as in the counted rounds, each restarts the connector
     }
     Contenders.Drain drain = medianDrain(contender, relay);
-    values.put(contender.key(PipelineLines.DRAIN), drain.eventsPerSecond());
+    values.put(
+        contender.key(PipelineLines.DRAIN), drain.times().rateUntil(drain.times().deleted()));
+    values.put(contender.key(PipelineLines.COMPLETE_DRAIN), drain.times().rate());
     drain
         .cpuMicros()
         .forEach((group, micros) -> values.put(PipelineLines.cpuKey(contender, group), micros));
@@ -172,29 +173,34 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> otherBacklogs(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> rates = new LinkedHashMap<>();
-    int singleEvents = Math.max(2, backlog / SINGLE_EVENT_DIVISOR);
     if (contender == Contender.OURS || contender == Contender.DEBEZIUM) {
-      rates.put(PipelineLines.SINGLE_EVENT_DRAIN, relay.singleEventDrainThroughput(singleEvents));
+      DrainTimes single = contenders.drain(contender, relay, Shape.SINGLE, backlog).times();
+      rates.put(PipelineLines.SINGLE_EVENT_DRAIN, single.rate());
+      rates.put(PipelineLines.SINGLE_EVENT_ARRIVAL, single.rateUntil(single.inKafka()));
     }
     if (contender == Contender.OURS) {
-      rates.put(PipelineLines.TABLE_DRAIN, relay.tableDrainThroughput(singleEvents));
+      rates.put(PipelineLines.TABLE_DRAIN, rateAfterLostSlot(relay, backlog));
       if (isLongRound(round)) {
         rates.put(PipelineLines.LARGE_DRAIN, relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
         rates.put(
             PipelineLines.LARGE_TABLE_DRAIN,
-            relay.tableDrainThroughput(singleEvents * LARGE_BACKLOG_FACTOR));
+            rateAfterLostSlot(relay, backlog * LARGE_BACKLOG_FACTOR));
       }
     }
     return rates;
+  }
+
+  private double rateAfterLostSlot(RunningRelay relay, int events) throws Exception {
+    return contenders.drain(Contender.OURS, relay, Shape.LOST_SLOT, events).times().rate();
   }
 
   private Contenders.Drain medianDrain(Contender contender, RunningRelay relay) throws Exception {
     int times = CLOSE_RIVALS.contains(contender) ? closeDrains : 1;
     List<Contenders.Drain> drains = new ArrayList<>();
     for (int i = 0; i < times; i++) {
-      drains.add(contenders.drain(contender, relay, backlog));
+      drains.add(contenders.drain(contender, relay, Shape.BATCHED, backlog));
     }
-    drains.sort(Comparator.comparingDouble(Contenders.Drain::eventsPerSecond));
+    drains.sort(Comparator.comparingDouble(drain -> drain.times().rate()));
     return drains.get(times / 2);
   }
 

@@ -21,8 +21,18 @@ import org.outboxconnect.bench.pairing.Side;
 /** What the pipeline benchmark reports, with the targets, and the keys under which runs give it. */
 final class PipelineLines {
 
+  /** The rate with a hundred events in each transaction, until the rows are deleted. */
   static final String DRAIN = "drain";
+
+  /** The rate of the same drain, until our slot has also passed the events. */
+  static final String COMPLETE_DRAIN = "complete_drain";
+
+  /** The rate with one event in each transaction, until our slot has passed the events. */
   static final String SINGLE_EVENT_DRAIN = "single_event_drain";
+
+  /** The rate of the same drain, until Kafka has the last event. */
+  static final String SINGLE_EVENT_ARRIVAL = "single_event_arrival";
+
   static final String LARGE_DRAIN = "large_drain";
   static final String TABLE_DRAIN = "table_drain";
   static final String LARGE_TABLE_DRAIN = "large_table_drain";
@@ -69,10 +79,13 @@ final class PipelineLines {
     Figure table = figure(OURS, TABLE_DRAIN, RATE);
     Figure singleEvents = figure(OURS, SINGLE_EVENT_DRAIN, RATE);
     Figure rivalsSingleEvents = figure(DEBEZIUM, SINGLE_EVENT_DRAIN, RATE);
+    Figure arrival = figure(OURS, SINGLE_EVENT_ARRIVAL, RATE);
     Figure large = figure(OURS, LARGE_DRAIN, RATE);
     Figure largeTable = figure(OURS, LARGE_TABLE_DRAIN, RATE);
     return List.of(
-        versusDebezium(),
+        faster("drain_vs_tuned_debezium", singleEvents, rivalsSingleEvents).withBar(0.85),
+        faster("arrival_vs_tuned_debezium", arrival, rivalsSingleEvents),
+        batchedVersusDebezium(),
         faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(0.95),
         faster("table_drain_vs_tuned_debezium", table, rivalsSingleEvents).withBar(1.3),
         faster("large_backlog_throughput", large, drain(OURS)).withBar(0.55),
@@ -80,7 +93,9 @@ final class PipelineLines {
         drain(OURS),
         drain(DIRECT),
         drain(DEBEZIUM),
+        figure(OURS, COMPLETE_DRAIN, RATE),
         singleEvents,
+        arrival,
         rivalsSingleEvents,
         table,
         large,
@@ -137,7 +152,8 @@ final class PipelineLines {
 
   /** What {@code --held} reports. */
   static List<Line> heldOnly() {
-    List<Line> lines = new ArrayList<>(List.of(versusDebezium(), drain(OURS), drain(DEBEZIUM)));
+    List<Line> lines =
+        new ArrayList<>(List.of(batchedVersusDebezium(), drain(OURS), drain(DEBEZIUM)));
     lines.addAll(held());
     return lines;
   }
@@ -156,8 +172,10 @@ final class PipelineLines {
     return lines;
   }
 
-  private static Ratio versusDebezium() {
-    return faster("drain_vs_tuned_debezium", drain(OURS), drain(DEBEZIUM)).withBar(0.85);
+  private static Ratio batchedVersusDebezium() {
+    return faster(
+            "batched_drain_vs_tuned_debezium", figure(OURS, COMPLETE_DRAIN, RATE), drain(DEBEZIUM))
+        .withBar(0.85);
   }
 
   private static List<Line> comparisons() {

@@ -127,6 +127,14 @@ final class StockSide implements SlotSide {
   }
 
   @Override
+  public String eventStatements() {
+    return """
+    INSERT INTO outboxevent VALUES (new_id, new_type, new_key, new_event_type, new_payload);
+    DELETE FROM outboxevent WHERE id = new_id;
+    """;
+  }
+
+  @Override
   public String slot() {
     return "debezium";
   }

@@ -21,6 +21,14 @@ public final class DrainClock implements LongConsumer {
     events++;
   }
 
+  long firstNanos() {
+    return firstNanos;
+  }
+
+  long lastNanos() {
+    return lastNanos;
+  }
+
   public double eventsPerSecond() {
     return eventsPerSecondUntil(lastNanos);
   }

@@ -2,7 +2,6 @@ package org.outboxconnect.bench.relay;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -45,28 +44,6 @@ public final class EventWriters {
 
   /** Writes so many events, a hundred in each transaction. */
   public void backlog(int from, int count) throws Exception {
-    backlog(from, count, BACKLOG_TRANSACTION);
-  }
-
-  /**
-   * Writes one event in each transaction. Asynchronous commits save time and write the same WAL.
-   */
-  void singleEventBacklog(int from, int count) throws Exception {
-    onAllConnections("SET synchronous_commit = off");
-    backlog(from, count, 1);
-    onAllConnections("RESET synchronous_commit");
-  }
-
-  private void onAllConnections(String sql) throws SQLException {
-    for (Connection connection : connections) {
-      try (Statement statement = connection.createStatement()) {
-        statement.execute(sql);
-      }
-      connection.commit();
-    }
-  }
-
-  private void backlog(int from, int count, int perTransaction) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(connections.size());
     try {
       int share = (count + connections.size() - 1) / connections.size();
@@ -75,7 +52,7 @@ public final class EventWriters {
         Connection connection = connections.get(i);
         int begin = from + Math.min(count, i * share);
         int end = from + Math.min(count, (i + 1) * share);
-        parts.add(threads.submit(() -> writePart(connection, begin, end, perTransaction)));
+        parts.add(threads.submit(() -> writePart(connection, begin, end)));
       }
       for (Future<?> part : parts) {
         part.get();
@@ -85,10 +62,9 @@ public final class EventWriters {
     }
   }
 
-  private Void writePart(Connection connection, int from, int to, int perTransaction)
-      throws SQLException {
-    for (int next = from; next < to; next += perTransaction) {
-      write(connection, next, Math.min(to - next, perTransaction));
+  private Void writePart(Connection connection, int from, int to) throws SQLException {
+    for (int next = from; next < to; next += BACKLOG_TRANSACTION) {
+      write(connection, next, Math.min(to - next, BACKLOG_TRANSACTION));
     }
     return null;
   }

@@ -65,6 +65,15 @@ public final class OneTableSide extends PackagedSide implements SlotSide {
   }
 
   @Override
+  public String eventStatements() {
+    return """
+    INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+    VALUES (new_id, new_type, new_key, new_event_type, new_payload, new_headers);
+    DELETE FROM outbox WHERE id = new_id;
+    """;
+  }
+
+  @Override
   public String slot() {
     return NAME;
   }

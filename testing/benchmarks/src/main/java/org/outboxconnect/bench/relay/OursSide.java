@@ -91,6 +91,14 @@ public final class OursSide extends PackagedSide implements SlotSide {
   }
 
   @Override
+  public String eventStatements() {
+    return """
+    INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient)
+    VALUES (outbox_uuidv7(), new_type, new_key, new_event_type, new_payload, new_headers, true);
+    """;
+  }
+
+  @Override
   public String slot() {
     return "outbox";
   }

@@ -20,6 +20,7 @@ public final class RunningRelay implements Workload {
   private final EmbeddedStack stack;
   private final RelaySide side;
   private final RelayControl control;
+  private final String name;
   private final EventWriters writers;
   private final TopicReader reader;
   private int written;
@@ -41,6 +42,7 @@ public final class RunningRelay implements Workload {
     this.stack = stack;
     this.side = side;
     this.control = control;
+    this.name = name;
     this.writers = new EventWriters(side, name, connections);
     this.reader = reader;
     writers.backlog(0, 1);
@@ -85,12 +87,8 @@ public final class RunningRelay implements Workload {
    * @return the moment of {@link System#nanoTime} at which the relay had also deleted the rows
    */
   public long drain(int backlog, LongConsumer clock) throws Exception {
-    return drain(backlog, () -> writers.backlog(written, backlog), clock);
-  }
-
-  private long drain(int backlog, Writing writing, LongConsumer clock) throws Exception {
     stop();
-    writing.run();
+    writers.backlog(written, backlog);
     written += backlog;
     control.resume();
     reader.readUntil(written, DRAIN_TIMEOUT, clock);
@@ -110,36 +108,69 @@ public final class RunningRelay implements Workload {
     reader.readUntil(written, START_TIMEOUT, sequence -> {});
   }
 
-  /** Events per second of a drained backlog that has one event in each transaction. */
-  public double singleEventDrainThroughput(int backlog) throws Exception {
+  /**
+   * Drains a backlog of a side that has a slot. The clock starts when a backlog of one event would
+   * have arrived, or at the first event if that is earlier. The connector's start therefore does
+   * not count, but the work that a relay does on the backlog before its first event does.
+   *
+   * @param awaitsSlot whether the drain ends only when the slot has passed the backlog. A lost slot
+   *     has nothing to pass
+   * @param onEvent gets the sequence of each event when it arrives
+   */
+  public DrainTimes timedDrain(Shape shape, int backlog, boolean awaitsSlot, LongConsumer onEvent)
+      throws Exception {
+    SlotSide slotSide = (SlotSide) side;
+    Slots slots = new Slots(stack.postgres());
+    long startUpNanos = startUpNanos();
+    stop();
+    slots.checkpoint();
+    if (shape == Shape.LOST_SLOT) {
+      slotSide.dropSlot(stack.postgres());
+    }
+    if (shape == Shape.BATCHED) {
+      writers.backlog(written, backlog);
+    } else {
+      OrderBacklog.write(
+          stack.postgres().dataSource(side.database()), slotSide, name, written, backlog);
+    }
+    written += backlog;
+    String endLsn = slots.flushedLsn();
+
     DrainClock clock = new DrainClock();
-    return clock.eventsPerSecondUntil(
-        drain(backlog, () -> writers.singleEventBacklog(written, backlog), clock));
+    long resumed = System.nanoTime();
+    control.resume();
+    reader.readUntil(written, DRAIN_TIMEOUT, clock.andThen(onEvent));
+    long deleted = side.awaitDeletes(stack.postgres());
+    long end = deleted;
+    if (shape == Shape.LOST_SLOT) {
+      side.awaitActive(stack.postgres());
+    } else if (awaitsSlot) {
+      end = slots.awaitConfirmed(slotSide.slot(), endLsn);
+    }
+    long start = resumed + Math.min(startUpNanos, clock.firstNanos() - resumed);
+    return new DrainTimes(
+        backlog,
+        (clock.firstNanos() - start) / 1e9,
+        (clock.lastNanos() - start) / 1e9,
+        (deleted - start) / 1e9,
+        (end - start) / 1e9);
   }
 
-  /**
-   * The same after a lost slot, so that the relay reads the backlog from the table. Returns when
-   * the relay has created a new slot.
-   */
-  public double tableDrainThroughput(int backlog) throws Exception {
-    DrainClock clock = new DrainClock();
-    Writing withoutSlot =
-        () -> {
-          ((SlotSide) side).dropSlot(stack.postgres());
-          writers.singleEventBacklog(written, backlog);
-        };
-    long end = drain(backlog, withoutSlot, clock);
-    side.awaitActive(stack.postgres());
-    return clock.eventsPerSecondUntil(end);
+  /** Measures how long a resumed relay takes to deliver a backlog of one event. */
+  private long startUpNanos() throws Exception {
+    stop();
+    writers.backlog(written++, 1);
+    long resumed = System.nanoTime();
+    control.resume();
+    reader.readUntil(written, START_TIMEOUT, sequence -> {});
+    long nanos = System.nanoTime() - resumed;
+    side.awaitDeletes(stack.postgres());
+    return nanos;
   }
 
   /** The process that relays. */
   public long pid() {
     return control.pid();
-  }
-
-  private interface Writing {
-    void run() throws Exception;
   }
 
   @Override

@@ -14,6 +14,9 @@ public interface SlotSide extends RelaySide {
   /** The tables to empty, or the next run would vacuum or send their rows. */
   String tables();
 
+  /** The PL/pgSQL statements that write one event from the variables of {@link OrderBacklog}. */
+  String eventStatements();
+
   @Override
   default void awaitActive(PostgresServer postgres) {
     new Slots(postgres).awaitActive(slot());

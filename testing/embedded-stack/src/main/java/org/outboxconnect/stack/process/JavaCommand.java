@@ -70,7 +70,10 @@ public final class JavaCommand {
     List<String> command = new ArrayList<>();
     command.add(program.toString());
     command.add("-Xmx%dm".formatted(heapMegabytes));
-    if (!fullSpeed) {
+    if (fullSpeed) {
+      // A heap that grows during a measurement costs collections.
+      command.add("-Xms%dm".formatted(heapMegabytes));
+    } else {
       command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     }
     command.addAll(options);
