@@ -1,5 +1,6 @@
 package org.outboxconnect.bench.pipeline;
 
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,8 @@ public final class DrainProfile {
       int backlog,
       int rounds)
       throws Exception {
-    try (Contenders contenders = new Contenders(root, settings, System.err)) {
+    PrintStream progress = System.err;
+    try (Contenders contenders = new Contenders(root, settings, progress)) {
       for (int round = 0; round <= rounds; round++) {
         List<DrainTimes> times = new ArrayList<>();
         for (Contender contender : chosen) {
