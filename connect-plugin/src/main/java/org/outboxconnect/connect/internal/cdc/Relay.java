@@ -30,7 +30,10 @@ final class Relay {
   private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
 
-  /** The longest wait while the database answers, and its tables could supply the events. */
+  /**
+   * The longest wait while the database answers, and either its tables could supply the events, or
+   * a frozen worker may be about to lose its locks.
+   */
   private static final Duration BYPASS_BACKOFF = Duration.ofSeconds(2);
 
   /** Filters the records just before they are added to the gate. */
@@ -137,7 +140,7 @@ final class Relay {
     boolean mayBeBypassed =
         failed != null && failed.hasOtherSource() && !(failure instanceof Problem.Blocked);
     boolean isTransient = Failures.isTransient(failure);
-    if (mayBeBypassed && wait.compareTo(BYPASS_BACKOFF) > 0) {
+    if ((mayBeBypassed || Failures.isInUse(failure)) && wait.compareTo(BYPASS_BACKOFF) > 0) {
       wait = BYPASS_BACKOFF;
     }
     if (isTransient || isOwnDefect || mayBeBypassed) {

@@ -104,6 +104,13 @@ public final class CdcDatabase implements AutoCloseable {
     return settings;
   }
 
+  /** Like {@link #settings}, but with the default intervals. */
+  Map<String, String> defaults(String... keysAndValues) {
+    Map<String, String> settings = settings(keysAndValues);
+    settings.keySet().removeAll(List.of("heartbeat.interval.ms", "poll.interval.ms"));
+    return settings;
+  }
+
   /** Writes the numbers as payloads, in one transaction. */
   void write(String function, int first, int last) throws SQLException {
     write(admin, function, first, last);
@@ -173,14 +180,19 @@ public final class CdcDatabase implements AutoCloseable {
 
   /** Also while a connector reads them. */
   void dropSlots() {
+    dropSlots("true");
+  }
+
+  void dropSlots(String condition) {
+    String slots = "FROM pg_replication_slots WHERE " + condition;
     Wait.require(
         "the slots to be dropped",
         DrivenCdcTask.TIMEOUT,
         () -> {
           run(
-              "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots",
-              "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active");
-          return !has("SELECT 1 FROM pg_replication_slots");
+              "SELECT pg_terminate_backend(active_pid) " + slots,
+              "SELECT pg_drop_replication_slot(slot_name) " + slots + " AND NOT active");
+          return !has("SELECT 1 " + slots);
         });
   }
 

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -39,6 +40,9 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
 
   final List<SourceRecord> held = new ArrayList<>();
 
+  /** Thrown by the next read of the stored offset. */
+  final AtomicReference<RuntimeException> offsetFailure = new AtomicReference<>();
+
   private final Metrics metrics = new Metrics();
   private final Map<String, String> settings;
   private final CdcTask task = new CdcTask();
@@ -70,7 +74,11 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   }
 
   void pollUntil(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    pollUntil(TIMEOUT, condition);
+  }
+
+  void pollUntil(Duration timeout, Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.call()) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError("Timed out with the payloads " + payloads);
@@ -137,6 +145,10 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
 
   @Override
   public <T> Map<String, Object> offset(Map<String, T> partition) {
+    RuntimeException failure = offsetFailure.getAndSet(null);
+    if (failure != null) {
+      throw failure;
+    }
     return isClosing && !confirms ? null : storedOffset;
   }
 

@@ -247,6 +247,21 @@ class OneTableTaskIT {
     }
   }
 
+  @Test
+  void should_fail_the_task_on_an_unexpected_exception() throws Exception {
+    install(new CdcDatabase());
+    try (DrivenCdcTask task = new DrivenCdcTask(settings())) {
+      database.run(INSERT.formatted(1, 3));
+      task.await(3);
+      task.offsetFailure.set(new IllegalStateException("a defect"));
+
+      assertThatThrownBy(() -> task.pollUntil(() -> task.count("sessions-opened-total") > 1))
+          .hasMessage("Cannot relay the outbox")
+          .hasRootCauseMessage("a defect");
+      assertThat(task.payloads).isEqualTo(range(1, 3));
+    }
+  }
+
   private void install(CdcDatabase created) throws Exception {
     database = created;
     database.run(

@@ -66,7 +66,9 @@ final class HeldTables {
     for (String installation : findings.activeInstallations()) {
       if (!byInstallation.containsKey(installation)) {
         HeldTable table = new HeldTable(store.takeHeld(installation, session));
-        byInstallation.put(installation, new Release(table, columns, parking, ticker));
+        Release release = new Release(installation, table, columns, parking, ticker);
+        release.deleteEarlierPage();
+        byInstallation.put(installation, release);
         nextCheckNanos = ticker.nanos();
       }
     }

@@ -18,8 +18,6 @@ import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.relay.internal.engine.Ticker;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implements the setting {@code on.violation=park}. If an event cannot be sent, this class stores
@@ -59,9 +57,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Holding {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Holding.class);
   private static final long MAX_RELEASE_TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long SLOW_STANDBY_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long WAIT_MILLIS = 100;
 
   private sealed interface State {}
@@ -94,7 +90,6 @@ public final class Holding {
   private static final State READY = new Ready();
 
   private final SlotStore slot;
-  private final String slotName;
   private final Parking parking;
   private final Ticker ticker;
   private final HeldTables tables;
@@ -109,7 +104,6 @@ public final class Holding {
   private Receipt lastReceipt = Receipt.NOTHING;
 
   private boolean hasCaughtUp;
-  private long standbyWarningNanos;
 
   /**
    * Whether it is a pass's turn to send a page. The task alternates between polling the slot's
@@ -131,7 +125,6 @@ public final class Holding {
       throws SQLException {
     HeldColumns columns = new HeldColumns(store.catalog(), config);
     this.slot = store.slot();
-    this.slotName = config.slot();
     this.parking = parking;
     this.ticker = ticker;
     this.tables = new HeldTables(store, session, columns, parking, ticker);
@@ -195,6 +188,7 @@ public final class Holding {
   /** Takes the receipt for the records that {@link #next} has returned. */
   public void sent(Receipt receipt) {
     if (state instanceof PageUnsent page) {
+      page.release.pageSent();
       state = new Releasing(page.release);
     }
     // Ignore the receipt of an empty batch, which covers no additional record. lastReceipt may
@@ -236,21 +230,13 @@ public final class Holding {
     }
     AwaitingStandbys waiting = new AwaitingStandbys(slot.flushedLsn(), batch);
     state = waiting;
-    standbyWarningNanos = ticker.nanos() + SLOW_STANDBY_NANOS;
     return awaitStandbys(waiting);
   }
 
   private List<SourceRecord> awaitStandbys(AwaitingStandbys waiting)
       throws SQLException, InterruptedException {
-    Optional<String> behind = slot.standbyBehind(tables.anyInstallation(), waiting.storedLsn);
-    if (behind.isEmpty()) {
+    if (slot.standbyBehind(tables.anyInstallation(), waiting.storedLsn).isEmpty()) {
       return handOver(waiting.batch);
-    } else if (ticker.nanos() - standbyWarningNanos >= 0) {
-      standbyWarningNanos = ticker.nanos() + 6 * SLOW_STANDBY_NANOS;
-      LOG.warn(
-          "All events of slot [{}] wait until the standby of slot [{}] has received the held ones, which a failover would otherwise lose. [Hint: check that standby]",
-          slotName,
-          behind.get());
     }
     ticker.sleep(5);
     return List.of();

@@ -1,6 +1,9 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
@@ -28,6 +31,13 @@ public final class Parking {
   final Triage triage;
   final Delivery delivery;
   final Counters counters;
+
+  /**
+   * For each installation, the released events that have been sent but not deleted. A session can
+   * fail before Kafka has acknowledged them, so the next session deletes them.
+   */
+  final Map<String, List<Release.Sent>> undeleted = new HashMap<>();
+
   private final Set<String> logged = new HashSet<>();
   private long omitted;
 

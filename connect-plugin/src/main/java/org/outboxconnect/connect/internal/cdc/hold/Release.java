@@ -2,11 +2,14 @@ package org.outboxconnect.connect.internal.cdc.hold;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
@@ -46,9 +49,10 @@ final class Release {
   /** Keeps a malformed logical decoding message parked. Only an earlier release has stored one. */
   private static final Decision.Hold MALFORMED_MESSAGE = Decision.park("message", "");
 
-  record Sent(long sequence, CdcEvent record) {}
+  record Sent(long sequence, HeldStore.Columns stored, CdcEvent record) {}
 
   final HeldTable table;
+  private final String installation;
   private final HeldColumns columns;
   private final Parking parking;
   private final Retries retries;
@@ -73,7 +77,9 @@ final class Release {
   /** Whether the page in flight is the automatic retry of a parked event. */
   private boolean isRetry;
 
-  Release(HeldTable table, HeldColumns columns, Parking parking, Ticker ticker) {
+  Release(
+      String installation, HeldTable table, HeldColumns columns, Parking parking, Ticker ticker) {
+    this.installation = installation;
     this.retries = new Retries(table.store, columns, parking, ticker);
     this.table = table;
     this.columns = columns;
@@ -184,7 +190,9 @@ final class Release {
         id = Triage.idOf(event);
         topic = event.destination();
         if (!(decide(event, row) instanceof Decision.Hold again)) {
-          return defers(event) ? Optional.empty() : Optional.of(new Sent(row.sequence(), event));
+          return defers(event)
+              ? Optional.empty()
+              : Optional.of(new Sent(row.sequence(), stored, event));
         }
         hold = again;
       } catch (RuntimeException e) {
@@ -240,6 +248,27 @@ final class Release {
         : parking.triage.decide(event);
   }
 
+  /** Notes that the page in flight has been queued for sending. */
+  void pageSent() {
+    parking.undeleted.put(installation, inFlight);
+  }
+
+  /**
+   * Deletes the page that a failed session has left in flight. Kafka has it, because a session
+   * begins only when no event is in flight. The rows are compared first, because a restore can have
+   * given their sequence numbers to other events.
+   */
+  void deleteEarlierPage() throws SQLException {
+    List<Sent> page = parking.undeleted.getOrDefault(installation, List.of());
+    if (!page.isEmpty()) {
+      Map<Long, HeldStore.@Nullable Columns> stored = new HashMap<>();
+      long first = page.get(0).sequence;
+      table.store.page(first - 1).forEach(row -> stored.put(row.sequence(), row.columns()));
+      table.store.parked(first).ifPresent(retried -> stored.put(first, retried.columns()));
+      delete(page.stream().filter(sent -> sent.stored.equals(stored.get(sent.sequence))).toList());
+    }
+  }
+
   /** Deletes the page in flight. Call it when Kafka has acknowledged that page. */
   void deletePage() throws SQLException {
     delete(inFlight);
@@ -263,6 +292,7 @@ final class Release {
   private void delete(List<Sent> acknowledged) throws SQLException {
     table.store.delete(acknowledged.stream().map(Sent::sequence).toList());
     parking.counters.released().add(acknowledged.size());
+    parking.undeleted.remove(installation);
     inFlight = List.of();
   }
 

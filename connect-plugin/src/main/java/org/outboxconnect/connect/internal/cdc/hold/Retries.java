@@ -101,7 +101,7 @@ final class Retries {
     try {
       CdcEvent event = columns.event(row.schema(), row.table(), stored, offset);
       return parking.triage.decideDespiteHeldTopic(event) instanceof Decision.Send
-          ? Optional.of(new Release.Sent(sequence, event))
+          ? Optional.of(new Release.Sent(sequence, stored, event))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {
       // The event stays parked. The cause is reported when an operator retries the event.

@@ -41,6 +41,11 @@ public final class Failures {
     return String.valueOf(failure.getMessage()).contains("has been invalidated by PostgreSQL");
   }
 
+  /** Whether another process reads the slot or its tables. */
+  public static boolean isInUse(Throwable failure) {
+    return sqlCause(failure).filter(sql -> "55006".equals(sql.getSQLState())).isPresent();
+  }
+
   /** Whether the slot can never be read beyond its position. */
   public static boolean isUnreadable(Throwable failure) {
     return isUndecodable(failure) || lacksWal(failure);

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -13,12 +14,16 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads the state of the replication slot, and calls the SQL functions that record its confirmed
  * positions and its problems.
  */
 final class PostgresSlotStore implements SlotStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresSlotStore.class);
 
   /**
    * Reads a {@link Moment}. The result has no row if the slot is inactive. Each batch of live
@@ -70,6 +75,8 @@ final class PostgresSlotStore implements SlotStore {
   private final CdcConnection database;
   private final CdcConfig config;
   private volatile boolean hasSeenActiveSlot;
+  private long earlierLsn;
+  private long nextWarningNanos = System.nanoTime();
 
   PostgresSlotStore(CdcConnection database, CdcConfig config) {
     this.database = database;
@@ -260,6 +267,19 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
-    return new Standbys(database.jdbc(), installation, config.slot()).behind(lsn);
+    Standbys standbys = new Standbys(database.jdbc(), installation, config.slot());
+    Optional<String> behind = standbys.behind(lsn);
+    if (behind.isPresent() && System.nanoTime() - nextWarningNanos >= 0) {
+      // Warn only about a standby that still lacks what it lacked ten or more seconds ago.
+      Optional<String> slow = standbys.behind(earlierLsn);
+      slow.ifPresent(name ->
+          LOG.warn(
+              "All events of slot [{}] wait until the standby of slot [{}] has caught up, because a failover could otherwise undo or lose some. [Hint: check that standby]",
+              config.slot(),
+              name));
+      earlierLsn = lsn;
+      nextWarningNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(slow.isPresent() ? 60 : 10);
+    }
+    return behind;
   }
 }
