@@ -37,6 +37,19 @@ final class Diagnosis {
           WHERE prpubid = publication.oid AND relname <> 'outbox_heartbeat' AND NOT outbox_is_outbox(prrelid::regclass))
       """;
 
+  /**
+   * Finds the slots that lack a WAL file, which {@code wal_status} does not show. The first eight
+   * characters of a file's name are its timeline, which can change within a slot's WAL.
+   */
+  private static final String SLOTS_WITHOUT_WAL =
+      """
+      SELECT slot_name FROM pg_replication_slots, pg_size_bytes(current_setting('wal_segment_size')) AS segment
+      WHERE slot_name = ANY (?::text[]) AND database = current_database() AND wal_status <> 'lost' AND EXISTS (
+        SELECT substr(pg_walfile_name(restart_lsn + distance), 9)
+        FROM generate_series(1, pg_current_wal_flush_lsn() - restart_lsn - 1, segment) AS distance
+        EXCEPT SELECT substr(name, 9) FROM pg_ls_waldir())
+      """;
+
   final Outbox outbox;
   final Readers readers;
 
@@ -89,6 +102,21 @@ final class Diagnosis {
     ServerRules.blockedCommits(now.sample())
         .ifPresent(blocked -> found.add(Snapshot.render(outbox.table(), blocked)));
     return found.stream().map(each -> each.subject() + ": " + each.message()).toList();
+  }
+
+  /**
+   * Returns a sentence for each slot that lacks a WAL file. The status shows that only after a
+   * connector has tried to read the slot. A role that may not list the files gets no result.
+   */
+  List<String> missingWal() throws SQLException {
+    if (!database.holds("SELECT has_function_privilege('pg_ls_waldir()', 'EXECUTE')")) {
+      return List.of();
+    }
+    return database.texts(SLOTS_WITHOUT_WAL, outbox.slots()).stream()
+        .map(slot ->
+            "%s: slot \"%s\" cannot be read, because a file of its WAL is missing. A running connector sends the events from the table, and creates a new slot by itself."
+                .formatted(outbox.table(), slot))
+        .toList();
   }
 
   private void checkPublication() throws SQLException {

@@ -230,7 +230,8 @@ public final class RecoverCommand extends Subcommand {
   /** Waits while a connector replaces a broken slot or returns to a stalled one by itself. */
   private static void awaitSlot(Control control, Diagnosis diagnosis) throws Exception {
     control.await(() ->
-        !diagnosis.outbox.hasProblem(control.context().database(), HEALED)
+        (diagnosis.missingWal().isEmpty()
+                && !diagnosis.outbox.hasProblem(control.context().database(), HEALED))
             || diagnosis.readers.confirmed().stream()
                 .allMatch(each -> control.status(each.name()).state().equals("FAILED")));
   }
@@ -249,6 +250,9 @@ public final class RecoverCommand extends Subcommand {
           Snapshot.describe(status, Set.of(Condition.NEEDS_REPAIR, Condition.POSSIBLE_GAP)));
       if (status.waitsForTopic()) {
         left.addAll(Snapshot.describe(status, Set.of(Condition.PUBLISH_ERRORS)));
+      }
+      if (left.isEmpty()) {
+        left.addAll(diagnosis.missingWal());
       }
       left.forEach(context.output()::error);
       if (left.isEmpty()) {

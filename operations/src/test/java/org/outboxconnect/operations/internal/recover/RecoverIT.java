@@ -73,6 +73,28 @@ class RecoverIT {
   }
 
   @Test
+  void should_not_call_a_slot_working_whose_wal_files_were_deleted() throws Exception {
+    shop.start(shop.connector("outbox-cdc.json"));
+    shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
+    shop.stopConnector();
+    shop.write(1, 2);
+    shop.run("SELECT pg_switch_wal()");
+    shop.run("CHECKPOINT");
+    shop.ctl().withoutConnect().run("recover", "--yes").exits(0);
+    String firstFile =
+        "SELECT current_setting('data_directory') || '/pg_wal/' || pg_walfile_name(restart_lsn) FROM pg_replication_slots WHERE slot_name = 'outbox'";
+    Files.delete(Path.of(shop.texts(firstFile).get(0)));
+
+    assertThat(shop.ctl().withoutConnect().run("recover", "--yes").exits(1).text())
+        .contains("a file of its WAL is missing")
+        .doesNotContain("working slot");
+    assertThat(recover().exits(0).out()).contains("now has a working slot");
+
+    assertThat(Path.of(shop.texts(firstFile).get(0))).exists();
+    assertThat(shop.delivered(2)).containsExactly("1", "2");
+  }
+
+  @Test
   void should_leave_a_missing_slot_to_the_connector_and_resume_it() throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
