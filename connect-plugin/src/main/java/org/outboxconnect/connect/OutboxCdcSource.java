@@ -59,7 +59,7 @@ public final class OutboxCdcSource extends SlotConnector {
       **Held events.** With `on.violation=park` on the guard, the connector stores an event that \
       it cannot send in PostgreSQL, with the later events of its aggregate, and continues with all \
       others. See [undeliverable events](../operations/undeliverable-events.md#parked-events). \
-      Released events can arrive twice, also under exactly-once.
+      If the task ends abruptly, released events can arrive twice, also under exactly-once.
 
       **Fast path.** The task waits on the socket instead of sleeping, hands a batch to Connect as \
       soon as the socket is empty, and samples Debezium's lag metrics every 100 ms, for which it \

@@ -108,6 +108,7 @@ class ServerObstaclesIT {
 
       task.pollUntil(() -> log.text().contains("wait until the standby of slot"));
       assertThat(database.status("problem_code")).isEqualTo("slot_missing");
+      assertThat(database.status("problem")).contains("waits for the standby");
       assertThat(writer.written()).isGreaterThan(mayHaveReachedStandby + 20);
       assertThat(task.payloads).allMatch(payload -> payload <= mayHaveReachedStandby);
 
