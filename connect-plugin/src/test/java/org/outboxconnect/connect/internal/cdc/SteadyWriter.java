@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 
 /** Commits the payloads 1, 2, 3 and so on, and measures how long they wait for a task. */
 final class SteadyWriter implements AutoCloseable {
@@ -16,6 +17,7 @@ final class SteadyWriter implements AutoCloseable {
   /** The payloads from this number on are the test's own. */
   static final int OTHERS = 100_000;
 
+  private static final Duration PACE = Duration.ofMillis(50);
   private static final Duration MAX_WAIT = Duration.ofSeconds(30);
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -35,7 +37,7 @@ final class SteadyWriter implements AutoCloseable {
       for (int n = 1; !isStopped; n++) {
         CdcDatabase.run(connection, "SELECT outbox_write('order', 'w', 'E', '%d')".formatted(n));
         commitNanos.add(System.nanoTime());
-        Thread.sleep(50);
+        LockSupport.parkNanos(PACE.toNanos());
       }
     }
     return null;
