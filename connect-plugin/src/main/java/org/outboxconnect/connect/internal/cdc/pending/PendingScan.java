@@ -95,7 +95,7 @@ final class PendingScan {
     long[] read = known.positions(until);
     long[] skipped = LongStream.of(read).filter(position -> position > after).toArray();
     PendingStore.Page<R> page = pages.read(after, until, skipped);
-    if (page.rows().stream().noneMatch(R::hasMoved)) {
+    if (page.rows().stream().noneMatch(PendingStore.Found::hasMoved)) {
       return page;
     }
     Arrays.sort(read);
