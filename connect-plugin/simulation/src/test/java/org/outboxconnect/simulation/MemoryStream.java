@@ -47,7 +47,7 @@ final class MemoryStream implements ChangeStream {
       }
     } else if (hasSlot() && server.obstacle == MemoryServer.Obstacle.STALL) {
       store.schedule.blockFor(250);
-      return List.of();
+      return new ArrayList<>();
     } else if (hasSlot()) {
       fillSocket();
     } else if (socket.isEmpty()) { // what the server has sent can still be read
