@@ -8373,7 +8373,7 @@ EXCEPTION WHEN OTHERS OR assert_failure THEN
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
   EXCEPTION WHEN OTHERS THEN
-    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: query outbox_status]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
+    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: do not make a transaction read-only after it has appended an event]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
   END;
   RETURN NULL;
 END
@@ -8967,10 +8967,9 @@ AS $function$
 DECLARE
   snapshot CONSTANT pg_snapshot := pg_current_snapshot();
   invisible CONSTANT bigint[] := ARRAY(
-    SELECT given FROM (SELECT DISTINCT unnest(transaction_ids)) AS streamed (given)
-    WHERE given <> 0 AND (
-      (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
-      OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running)));
+    SELECT given FROM (SELECT DISTINCT unnest(array_remove(transaction_ids, 0::bigint))) AS streamed (given)
+    WHERE (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
+       OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running));
   outbox regclass;
 BEGIN
   FOR outbox IN
@@ -9281,17 +9280,21 @@ EXECUTE pg_catalog.replace($source$
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
 -- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
 -- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
+--
+-- The relay calls this function several times for each page. PL/pgSQL keeps the plan, which costs more than the query.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan SET jit = off
 AS $function$
-  SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
+BEGIN
+  RETURN QUERY SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
   WHERE slot_name = slot AND pg_has_role(relowner, 'USAGE')
     AND (shard.relay IN ('cdc', 'switching') OR shard.relay = 'unknown' AND outbox_home.outbox_is_published(outbox_table, publication_name))
-  ORDER BY outbox_table
+  ORDER BY outbox_table;
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_served_by(text) IS 'Private: the outboxes whose rows the connector of a slot may settle.';
@@ -10904,7 +10907,12 @@ BEGIN
     message := format(
       'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
       outbox, stalled.slot_name, stalled.obstacle,
-      CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END);
+      concat_ws(' ',
+        CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END,
+        (outbox_home.outbox_order_problem(outbox)).message,
+        CASE WHEN NOT stalled.is_bypassed AND outbox_home.outbox_lists_removed(stalled.slot_name, outbox) IS NOT TRUE THEN format(
+          'The table can replace the slot only if its triggers outbox_removed_by_* have been ENABLE ALWAYS since before the stall. As the table''s owner, run SELECT %s(%L).',
+          $name$outbox_home.outbox_regenerate$name$, outbox) END));
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(

@@ -1003,6 +1003,150 @@ COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the las
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the source of the trigger function <table>_order, which gives an outbox's positions the order of commits.
+--
+-- A row gets its position when it is inserted. If its transaction then waits for the aggregate's row, another transaction
+-- can overtake it: that one commits first, although its event has the later position. The trigger is deferred, so it runs
+-- when the transaction has all its row locks, and sees the events of every transaction that had one of them before. If one
+-- of those is pending, belongs to one of our aggregates and has a later position, all our rows move to new positions.
+--
+-- The trigger fires for each row. A call decides for its row and all later ones, and notes their range in a setting, which
+-- ends with the transaction or savepoint. An earlier row fires afterwards only if its statement has nested another insert.
+-- These cases move without a check:
+--
+-- - Above READ COMMITTED, the snapshot hides the other transaction. The rows move whenever somebody else has drawn a position.
+-- - Under SERIALIZABLE, an index scan would also make concurrent writers fail. Each call therefore moves only its own row,
+--   unless a later row has fired before.
+-- - A transaction that has stayed open for long would have to read too many rows.
+--
+-- A visible row belongs to us if its transaction is in progress. Comparing xmin alone would miss the rows of a savepoint.
+CREATE OR REPLACE FUNCTION outbox_template_order_trigger(entry outbox_registry) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_fill($template$
+#variable_conflict use_variable
+DECLARE
+  last_drawn bigint;
+  own_last bigint;
+  decided int8range;
+  isolation text;
+  must_move boolean;
+  own_rows refcursor;
+  own record;
+  new_place record;
+BEGIN
+  last_drawn := pg_sequence_last_value({{sequence}});
+  isolation := current_setting('transaction_isolation');
+  IF (NEW.position < last_drawn) IS NOT TRUE THEN
+    IF isolation = 'serializable' THEN
+      PERFORM set_config({{decided}}, int8range(NEW.position, NEW.position, '[]')::text, true);
+    END IF;
+    RETURN NULL;
+  END IF;
+  decided := nullif(current_setting({{decided}}, true), '');
+  IF NEW.position <@ decided OR NEW.published_at IS NOT NULL THEN
+    RETURN NULL;
+  END IF;
+
+  BEGIN
+    own_last := currval({{sequence}});
+  EXCEPTION WHEN object_not_in_prerequisite_state THEN
+    NULL;
+  END;
+  IF (own_last >= NEW.position) IS NOT TRUE THEN
+    RETURN NULL; -- The session has supplied the position, as a restore does.
+  ELSIF isolation = 'serializable' AND (NEW.position < lower(decided)) IS NOT TRUE THEN
+    own_last := NEW.position;
+  END IF;
+
+  IF isolation = 'serializable' OR last_drawn - own_last > 10000 THEN
+    must_move := true;
+  ELSIF isolation = 'repeatable read' THEN
+    must_move := own_last < last_drawn OR own_last - NEW.position >= (
+      SELECT count(*) FROM {{table}} WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}});
+  ELSIF own_last = NEW.position THEN
+    PERFORM FROM {{table}}
+    WHERE published_at IS NULL AND position > NEW.position AND position <= last_drawn
+      AND (aggregate_id = NEW.aggregate_id AND aggregate_type = NEW.aggregate_type) IS TRUE LIMIT 1;
+    IF NOT FOUND THEN
+      RETURN NULL;
+    END IF;
+    must_move := true;
+  ELSE
+    PERFORM FROM (
+      SELECT aggregate_type, aggregate_id, position, {{is_own}} AS is_own FROM {{table}}
+      WHERE published_at IS NULL AND position BETWEEN NEW.position AND last_drawn OFFSET 0) AS recent
+    GROUP BY aggregate_id, aggregate_type HAVING min(position) FILTER (WHERE is_own) < max(position) FILTER (WHERE NOT is_own) LIMIT 1;
+    must_move := FOUND;
+  END IF;
+
+  -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
+  IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
+    IF own_last = NEW.position THEN
+      OPEN own_rows FOR
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
+        WHERE tableoid = TG_RELID AND ctid = (SELECT currtid2(TG_RELID::regclass::text, NEW.ctid)) {{in_new_partition}};
+    ELSE
+      OPEN own_rows FOR
+        SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
+        WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}}
+        ORDER BY coalesce(first_position, position);
+    END IF;
+    LOOP
+      FETCH own_rows INTO own;
+      EXIT WHEN NOT FOUND;
+      UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
+      WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}} RETURNING ctid INTO new_place;
+      -- A user's trigger can skip the update, or take it for a sign of delivery and remove or clear the event.
+      PERFORM FROM {{table}} WHERE tableoid = own.tableoid AND ctid = new_place.ctid {{in_own_partition}} AND {{event}} = own.event;
+      IF NOT FOUND THEN
+        RAISE triggered_action_exception;
+      END IF;
+    END LOOP;
+    CLOSE own_rows;
+    -- A deferred update trigger has to run now, because its error would later fail the commit.
+    FOR own IN
+      SELECT connamespace::regnamespace AS home, conname FROM pg_trigger JOIN pg_constraint ON pg_constraint.oid = tgconstraint
+      WHERE tgrelid = TG_RELID AND tgdeferrable AND tgtype & 16 <> 0 AND contype = 't'
+    LOOP
+      EXECUTE format('SET CONSTRAINTS %s.%I IMMEDIATE', own.home, own.conname);
+    END LOOP;
+  END IF;
+  PERFORM set_config({{decided}}, int8range(NEW.position, own_last, '[]')::text, true);
+  RETURN NULL;
+EXCEPTION WHEN OTHERS OR assert_failure THEN
+  PERFORM set_config({{decided}}, int8range(NULL, last_drawn, '[]')::text, true);
+  BEGIN
+    INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
+  EXCEPTION WHEN OTHERS THEN
+    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: do not make a transaction read-only after it has appended an event]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
+  END;
+  RETURN NULL;
+END
+$template$::text, jsonb_build_object(
+    'table', entry.outbox_table::text,
+    'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
+    'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
+    'event', 'ROW(id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)'::text,
+    'known_slots', $name$outbox_home.outbox_slots$name$::text,
+    'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
+    'slots', quote_literal(ARRAY(
+      SELECT outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) FROM generate_series(0, entry.shards - 1) AS shard
+      WHERE entry.relay <> 'polling')),
+    -- A savepoint's ID is later than its transaction's, and the difference of their ages gives it in 64 bits.
+    'is_own', $sql$CASE
+        WHEN age(xmin) >= (SELECT age(pg_current_xact_id()::xid)) THEN xmin = (SELECT pg_current_xact_id()::xid)
+        ELSE pg_xact_status(((SELECT pg_current_xact_id()::text::bigint + age(pg_current_xact_id()::xid)) - age(xmin))::text::xid8) = 'in progress' END$sql$::text,
+    'in_new_partition', CASE relkind WHEN 'p' THEN 'AND created_at = NEW.created_at' ELSE '' END,
+    'in_own_partition', CASE relkind WHEN 'p' THEN 'AND created_at = own.created_at' ELSE '' END))
+  FROM pg_class WHERE oid = entry.outbox_table
+$function$;
+
+COMMENT ON FUNCTION outbox_template_order_trigger(outbox_registry) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns the baseline of each outbox that a slot serves, and stores a new one where the stored one no longer applies. The
 -- comment of the table outbox_baselines explains the values. A caller that does not stream the slot, or that has found a
 -- row which the slot has missed, passes false for trusts_slot. All baselines then become NULL.
@@ -1135,6 +1279,46 @@ COMMENT ON FUNCTION outbox_cdc_excluded(text, regclass, bigint, bigint, integer)
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
+-- are parallel. The function does nothing unless the slot is the registered one.
+--
+-- The slot can deliver a transaction before other sessions see it, for example while its commit waits for a synchronous
+-- standby. Its rows cannot be found yet, so they are recorded in outbox_unsettled, together with the transaction's ID. The
+-- slot delivers only the lower 32 bits of that ID. The snapshot is taken before the rows are looked up, so a transaction
+-- that is visible in it is also visible to the lookup.
+CREATE OR REPLACE FUNCTION outbox_cdc_settle(slot text, table_name text, positions bigint[], ids uuid[], transaction_ids bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  snapshot CONSTANT pg_snapshot := pg_current_snapshot();
+  invisible CONSTANT bigint[] := ARRAY(
+    SELECT given FROM (SELECT DISTINCT unnest(array_remove(transaction_ids, 0::bigint))) AS streamed (given)
+    WHERE (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
+       OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running));
+  outbox regclass;
+BEGIN
+  FOR outbox IN
+    SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served
+    WHERE served.schema_name || '.' || served.table_name = outbox_cdc_settle.table_name
+  LOOP
+    IF cardinality(invisible) > 0 THEN
+      INSERT INTO outbox_home.outbox_unsettled (outbox_table, position, id, transaction_id, reason)
+      SELECT outbox, given.*, 'their transaction has not finished its commit'
+      FROM unnest(positions, ids, transaction_ids) AS given (position, id, transaction_id) WHERE given.transaction_id = ANY (invisible)
+      ON CONFLICT DO NOTHING;
+    END IF;
+    PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_settle(text, text, bigint[], uuid[], bigint[]) IS
+  'Private: deletes or marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
 -- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
 -- while its event is held. A row in outbox_removed is "removed". Any other row is "done" if it is published, held or
@@ -1219,6 +1403,31 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_waiting(text, regclass, bigint, bigint, bigint[], integer) IS
   'Private: the next rows of an outbox that wait for the relay of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
+-- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
+-- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
+-- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
+--
+-- The relay calls this function several times for each page. PL/pgSQL keeps the plan, which costs more than the query.
+CREATE OR REPLACE FUNCTION outbox_served_by(slot text)
+RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan SET jit = off
+AS $function$
+BEGIN
+  RETURN QUERY SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
+  FROM outbox_home.outbox_shards AS shard
+  JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+  WHERE slot_name = slot AND pg_has_role(relowner, 'USAGE')
+    AND (shard.relay IN ('cdc', 'switching') OR shard.relay = 'unknown' AND outbox_home.outbox_is_published(outbox_table, publication_name))
+  ORDER BY outbox_table;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_served_by(text) IS 'Private: the outboxes whose rows the connector of a slot may settle.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1448,7 +1657,12 @@ BEGIN
     message := format(
       'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
       outbox, stalled.slot_name, stalled.obstacle,
-      CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END);
+      concat_ws(' ',
+        CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END,
+        (outbox_home.outbox_order_problem(outbox)).message,
+        CASE WHEN NOT stalled.is_bypassed AND outbox_home.outbox_lists_removed(stalled.slot_name, outbox) IS NOT TRUE THEN format(
+          'The table can replace the slot only if its triggers outbox_removed_by_* have been ENABLE ALWAYS since before the stall. As the table''s owner, run SELECT %s(%L).',
+          $name$outbox_home.outbox_regenerate$name$, outbox) END));
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(

@@ -115,7 +115,7 @@ EXCEPTION WHEN OTHERS OR assert_failure THEN
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
   EXCEPTION WHEN OTHERS THEN
-    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: query outbox_status]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
+    RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: do not make a transaction read-only after it has appended an event]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
   END;
   RETURN NULL;
 END

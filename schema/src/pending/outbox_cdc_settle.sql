@@ -13,10 +13,9 @@ AS $function$
 DECLARE
   snapshot CONSTANT pg_snapshot := pg_current_snapshot();
   invisible CONSTANT bigint[] := ARRAY(
-    SELECT given FROM (SELECT DISTINCT unnest(transaction_ids)) AS streamed (given)
-    WHERE given <> 0 AND (
-      (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
-      OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running)));
+    SELECT given FROM (SELECT DISTINCT unnest(array_remove(transaction_ids, 0::bigint))) AS streamed (given)
+    WHERE (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
+       OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running));
   outbox regclass;
 BEGIN
   FOR outbox IN

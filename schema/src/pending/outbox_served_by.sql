@@ -2,17 +2,21 @@
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
 -- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
 -- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
+--
+-- The relay calls this function several times for each page. PL/pgSQL keeps the plan, which costs more than the query.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan SET jit = off
 AS $function$
-  SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
+BEGIN
+  RETURN QUERY SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
   WHERE slot_name = slot AND pg_has_role(relowner, 'USAGE')
     AND (shard.relay IN ('cdc', 'switching') OR shard.relay = 'unknown' AND outbox_home.outbox_is_published(outbox_table, publication_name))
-  ORDER BY outbox_table
+  ORDER BY outbox_table;
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_served_by(text) IS 'Private: the outboxes whose rows the connector of a slot may settle.';

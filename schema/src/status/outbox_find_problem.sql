@@ -78,7 +78,12 @@ BEGIN
     message := format(
       'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
       outbox, stalled.slot_name, stalled.obstacle,
-      CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END);
+      concat_ws(' ',
+        CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END,
+        (outbox_home.outbox_order_problem(outbox)).message,
+        CASE WHEN NOT stalled.is_bypassed AND outbox_home.outbox_lists_removed(stalled.slot_name, outbox) IS NOT TRUE THEN format(
+          'The table can replace the slot only if its triggers outbox_removed_by_* have been ENABLE ALWAYS since before the stall. As the table''s owner, run SELECT %s(%L).',
+          $name$outbox_home.outbox_regenerate$name$, outbox) END));
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(

@@ -107,6 +107,11 @@ class ObstaclesIT {
       try (other) {
         task.pollUntil(() -> "slot_stalled".equals(database.status("problem_code")));
         assertThat(database.status("problem")).contains("They wait");
+        if (reason.contains("outbox_removed_by")) {
+          assertThat(database.status("problem")).contains("outbox_regenerate");
+        } else if (reason.contains("CACHE")) {
+          assertThat(database.status("problem")).contains("CACHE 1 ");
+        }
         assertThat(task.payloads).isEmpty();
       }
 

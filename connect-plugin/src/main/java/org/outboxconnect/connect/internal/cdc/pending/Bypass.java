@@ -118,7 +118,7 @@ public final class Bypass {
     if (standby.isPresent()) {
       report("the standby of slot \"%s\" has not received them".formatted(standby.get()));
     } else {
-      var unused = begin("it lags, as it does behind a large transaction");
+      var unused = begin("it lags, for example behind a large transaction");
     }
   }
 
