@@ -177,8 +177,24 @@ class TableRowsIT {
 
     PendingStore.Page<PendingStore.Stored> page = readFirstPage();
 
-    assertThat(page.until()).isEqualTo(105);
-    assertThat(page.rows()).hasSize(105);
+    assertThat(page.until()).isEqualTo(104);
+    assertThat(page.rows()).hasSize(104);
+  }
+
+  @Test
+  void should_not_end_a_page_between_rows_that_share_a_position() throws Exception {
+    database.dropSlots();
+    for (int i = 0; i < 7; i++) {
+      database.run(
+          "ALTER SEQUENCE outbox_position_seq RESTART",
+          "SELECT outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 890000)))");
+    }
+    database.write("outbox_write", 1, 1);
+
+    PendingStore.Page<PendingStore.Stored> page = readFirstPage();
+
+    assertThat(page.until()).isOne();
+    assertThat(page.rows()).hasSize(7);
   }
 
   @Test

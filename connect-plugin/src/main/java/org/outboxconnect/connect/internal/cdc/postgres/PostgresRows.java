@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
@@ -25,6 +26,8 @@ final class PostgresRows {
 
   private static final int BYTES_PER_PAGE = 4 << 20;
   private static final int MAX_ROWS = 2_000;
+  private static final Set<ColumnType> UNBOUNDED =
+      Set.of(ColumnType.TEXT, ColumnType.JSON, ColumnType.BYTEA, ColumnType.OTHER);
 
   /**
    * The row limit of the first page. The server converts all rows within the limit to text, even
@@ -36,8 +39,7 @@ final class PostgresRows {
   /**
    * Reads the next pending rows, up to the row at which their size exceeds a limit. The size is
    * that of the text, because a stored value can be compressed. A row that the relay must not send
-   * comes without its payload, and only shows how far the page reaches. Two rows can share a
-   * position after the sequence was reset, so a page never ends between them.
+   * comes without its payload, and only shows how far the page reaches.
    *
    * <p>The first statement forces the use of the index. Otherwise, a plan that was cached while the
    * table was empty would scan a whole backlog for each page.
@@ -46,15 +48,14 @@ final class PostgresRows {
       """
       SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true);
       SELECT * FROM (
-        SELECT *, sum(outbox_bytes) OVER (ORDER BY outbox_place GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS outbox_before FROM (
-          SELECT *, %4$s AS outbox_bytes FROM (
-            SELECT %3$s, outbox_is_wanted, position AS outbox_place FROM (
-              SELECT *, position NOT IN (SELECT unnest(?::bigint[]))
-                AND (position, id) NOT IN (SELECT * FROM %1$s.outbox_cdc_excluded(?::text, ?::regclass, ?, ?, ?)) AS outbox_is_wanted
-              FROM %2$s WHERE published_at IS NULL AND position > ? AND position <= ?
-              ORDER BY position FETCH FIRST (?) ROWS WITH TIES) AS next
-            OFFSET 0) AS converted) AS sized) AS summed
-      WHERE coalesce(outbox_before, 0) < %5$d
+        SELECT *, sum(%4$s) OVER (ORDER BY outbox_place ROWS UNBOUNDED PRECEDING) AS outbox_bytes FROM (
+          SELECT %3$s, outbox_is_wanted, position AS outbox_place FROM (
+            SELECT *, position NOT IN (SELECT unnest(?::bigint[]))
+              AND (position, id) NOT IN (SELECT * FROM %1$s.outbox_cdc_excluded(?::text, ?::regclass, ?, ?, ?)) AS outbox_is_wanted
+            FROM %2$s WHERE published_at IS NULL AND position > ? AND position <= ?
+            ORDER BY position FETCH FIRST (?) ROWS WITH TIES) AS next
+          OFFSET 0) AS converted) AS sized
+      WHERE outbox_bytes - (%4$s) < ?
       """;
 
   private final CdcConnection database;
@@ -80,7 +81,12 @@ final class PostgresRows {
     return reader.read(after, until, skipped, offset);
   }
 
-  /** A row of the result. Its event is null if the relay must not send it. */
+  /**
+   * A row of the result.
+   *
+   * @param event null if the relay must not send it
+   * @param bytes the size of the page up to and including this row
+   */
   private record Examined(@Nullable CdcEvent event, long position, long bytes) {}
 
   /** Reads one outbox, with the columns that it had at the first read. */
@@ -99,8 +105,11 @@ final class PostgresRows {
               outbox.installation(),
               outbox.quotedName(),
               types.keySet().stream().map(this::selected).collect(Collectors.joining(", ")),
-              types.keySet().stream().map(this::sizeOf).collect(Collectors.joining(" + ")),
-              BYTES_PER_PAGE);
+              types.keySet().stream()
+                  .filter(column -> UNBOUNDED.contains(types.get(column)))
+                  .map(
+                      column -> "coalesce(octet_length(%s), 0)".formatted(OutboxName.quote(column)))
+                  .collect(Collectors.joining(" + ")));
     }
 
     /** Selects a column as it was inserted, which is how the slot shows it. */
@@ -112,7 +121,7 @@ final class PostgresRows {
             case "first_position" -> "NULL::bigint";
             default ->
                 switch (requireNonNull(types.get(column))) {
-                  case JSON, TIMESTAMPTZ, UUID ->
+                  case JSON, TIMESTAMPTZ, OTHER ->
                       "CASE WHEN outbox_is_wanted THEN %s::text END".formatted(name);
                   default -> name;
                 };
@@ -120,46 +129,53 @@ final class PostgresRows {
       return value + " AS " + name;
     }
 
-    private String sizeOf(String column) {
-      String function =
-          switch (requireNonNull(types.get(column))) {
-            case JSON, TEXT, BYTEA -> "octet_length";
-            default -> "pg_column_size";
-          };
-      return "coalesce(%s(%s), 0)".formatted(function, OutboxName.quote(column));
-    }
-
     Page<Stored> read(long after, long until, long[] skipped, Position offset) throws SQLException {
-      List<Examined> examined =
-          database
-              .queryBoth(
-                  query,
-                  settings -> true,
-                  row -> examine(row, offset),
-                  skipped,
-                  config.slot(),
-                  outbox.quotedName(),
-                  after,
-                  until,
-                  limit,
-                  after,
-                  until,
-                  limit)
-              .second();
+      List<Examined> examined = query(after, until, skipped, BYTES_PER_PAGE, offset);
+      long reached = until;
+      if (!examined.isEmpty()) {
+        Examined last = examined.get(examined.size() - 1);
+        if (last.bytes >= BYTES_PER_PAGE) {
+          // Rows can share a position after the sequence was reset, and the page may have only some
+          // of those at its last position. So that position needs a page of its own.
+          limit = examined.size();
+          boolean isAlone = examined.get(0).position == last.position;
+          reached = isAlone ? last.position : last.position - 1;
+          if (isAlone) {
+            examined = query(after, reached, skipped, Long.MAX_VALUE, offset);
+          }
+        } else if (examined.size() >= limit) {
+          limit = Math.min(MAX_ROWS, 2 * limit);
+          reached = last.position;
+        }
+      }
       List<Stored> rows = new ArrayList<>(examined.size());
-      long bytes = 0;
       for (Examined row : examined) {
-        bytes += row.bytes;
-        if (row.event != null) {
+        if (row.event != null && row.position <= reached) {
           rows.add(new Stored(row.event, row.position));
         }
       }
-      boolean isCut = bytes >= BYTES_PER_PAGE;
-      boolean isFull = isCut || examined.size() >= limit;
-      if (isFull) {
-        limit = isCut ? examined.size() : Math.min(MAX_ROWS, 2 * limit);
-      }
-      return new Page<>(rows, isFull ? examined.get(examined.size() - 1).position : until);
+      return new Page<>(rows, reached);
+    }
+
+    private List<Examined> query(
+        long after, long until, long[] skipped, long maxBytes, Position offset)
+        throws SQLException {
+      return database
+          .queryBoth(
+              query,
+              settings -> true,
+              row -> examine(row, offset),
+              skipped,
+              config.slot(),
+              outbox.quotedName(),
+              after,
+              until,
+              limit,
+              after,
+              until,
+              limit,
+              maxBytes)
+          .second();
     }
 
     private Examined examine(ResultSet row, Position offset) throws SQLException {
