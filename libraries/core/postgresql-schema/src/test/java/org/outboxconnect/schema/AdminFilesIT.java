@@ -134,7 +134,7 @@ class AdminFilesIT {
     Event.write(database.admin(), anEvent());
     assertThat(DecodedInserts.next(database.admin()).get(0))
         .containsKeys("created_at", "headers", "position", "transient")
-        .hasSize(major >= 15 ? 9 : 10);
+        .hasSize(major >= 15 ? 9 : 11);
   }
 
   @Test
