@@ -96,7 +96,6 @@ final class StallRules {
         reached(now.history().unusedWhileRunning(), now.limits().unusedWarning());
     if (now.isActive()
         || now.isBypassed()
-        || now.isDraining()
         || now.slot().isSyncedCopy()
         || now.slot().keptFrom() == null
         || !(reached(now.inactive(), now.limits().inactiveWarning())
