@@ -52,6 +52,8 @@ public record RelayStatus(
     Pending pending,
     boolean isPublished) {
 
+  private static final Duration RECENT_HEARTBEAT = Duration.ofSeconds(25);
+
   /** Copies the lists. */
   public RelayStatus {
     slots = List.copyOf(slots);
@@ -158,6 +160,20 @@ public record RelayStatus(
   /** Whether the slot is intact, but its connector has reported that it gets no events from it. */
   public boolean hasStalledSlot() {
     return "slot_stalled".equals(problemCode);
+  }
+
+  /**
+   * Whether the connector is sending a backlog from the table. It then leaves its intact slot
+   * unused, but keeps writing heartbeats.
+   *
+   * @param slotInactive how long the slot has been unused; null if it is in use, or that is unknown
+   */
+  public boolean isDraining(@Nullable Duration slotInactive) {
+    return !readsTable()
+        && heartbeatAge != null
+        && slotInactive != null
+        && heartbeatAge.compareTo(slotInactive) < 0
+        && heartbeatAge.compareTo(RECENT_HEARTBEAT) < 0;
   }
 
   /** Whether the table can have events in the wrong order, which does not keep them from Kafka. */

@@ -40,6 +40,16 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
     return late(slot.reason(), slot.advice());
   }
 
+  /** Attributes the delay to a backlog that the connector is still sending. */
+  Diagnosis behindBacklog(RelayStatus status) {
+    return late(
+        "the connector is sending a backlog from the table",
+        List.of(
+            commands.forOutbox(
+                "Let it finish, as long as the pending rows fall: ", "status", status),
+            text("If they do not fall, check the brokers and the worker's log")));
+  }
+
   /** Attributes the delay to the connector, for the given reason. */
   Diagnosis behindConnector(String reason) {
     return late(

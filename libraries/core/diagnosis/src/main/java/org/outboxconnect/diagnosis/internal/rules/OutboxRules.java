@@ -135,12 +135,17 @@ public record OutboxRules(
         return Optional.of(rules.behindSlot(slot));
       }
     }
+    RelayStatus status = outbox.status();
+    if (status != null
+        && slots.stream().anyMatch(slot -> status.isDraining(slot.absence().inactive()))) {
+      return Optional.of(rules.behindBacklog(status));
+    }
     String stalled =
         slotName == null
             ? "the polling connector is not publishing them"
             : "the connector of slot [%s] is paused, blocked or too slow".formatted(slotName);
     return Optional.of(
-        Optional.ofNullable(outbox.status())
+        Optional.ofNullable(status)
             .flatMap(rules::explainedBy)
             .orElseGet(() -> rules.behindConnector(stalled)));
   }

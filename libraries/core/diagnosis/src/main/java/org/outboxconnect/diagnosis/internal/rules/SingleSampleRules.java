@@ -69,6 +69,8 @@ public final class SingleSampleRules {
                 outbox.status() == null
                     || !outbox.status().readsTable()
                     || outbox.status().hasStalledSlot())
+            .filter(outbox ->
+                outbox.status() == null || !outbox.status().isDraining(slot.use().inactiveFor()))
             .map(outbox -> Delay.reported(outbox, limits))
             .anyMatch(delay -> delay.isEmpty() || delay.get().severity(limits) != Severity.OK);
     return Diagnosis.of(

@@ -162,6 +162,11 @@ record Situation(
     return status != null && status.readsTable() && hasHeartbeats() && !isLate();
   }
 
+  boolean isDraining() {
+    RelayStatus status = status();
+    return status != null && status.isDraining(inactive());
+  }
+
   /** Tells the operator what dropping the slot would do. */
   String dropAdvice() {
     return keepsRows()

@@ -96,6 +96,7 @@ final class StallRules {
         reached(now.history().unusedWhileRunning(), now.limits().unusedWarning());
     if (now.isActive()
         || now.isBypassed()
+        || now.isDraining()
         || now.slot().isSyncedCopy()
         || now.slot().keptFrom() == null
         || !(reached(now.inactive(), now.limits().inactiveWarning())

@@ -81,6 +81,21 @@ class KeptEventsVerdictsTest {
   }
 
   @Test
+  void should_not_miss_a_connector_that_sends_a_backlog_from_the_table() {
+    scene.look.relay = status(null, LONG, Duration.ofSeconds(3));
+
+    SlotAssessment draining = scene.run(LONG, Scene.NOBODY);
+
+    assertThat(draining.judgement(Verdict.NO_CONSUMER)).isEmpty();
+    assertThat(diagnose(draining))
+        .singleElement()
+        .satisfies(late -> assertThat(late.cause()).contains("is sending a backlog"));
+
+    scene.look.relay = status(null, LONG, Duration.ofMinutes(1));
+    assertThat(scene.next(Scene.NOBODY)).matches(says(Verdict.NO_CONSUMER, Severity.CRITICAL));
+  }
+
+  @Test
   void should_name_a_stalled_slot_if_events_are_late() {
     scene.look.relay = status("slot_stalled", LONG);
 
@@ -129,6 +144,10 @@ class KeptEventsVerdictsTest {
   }
 
   private static RelayStatus status(String problemCode, Duration delay) {
+    return status(problemCode, delay, delay);
+  }
+
+  private static RelayStatus status(String problemCode, Duration delay, Duration heartbeatAge) {
     return new RelayStatus(
         "public",
         "public.outbox",
@@ -136,7 +155,7 @@ class KeptEventsVerdictsTest {
         List.of("outbox"),
         delay,
         delay,
-        delay,
+        heartbeatAge,
         new RelayStatus.Parked(0, "", "", false),
         new RelayStatus.Errors(0, "", null),
         0,
