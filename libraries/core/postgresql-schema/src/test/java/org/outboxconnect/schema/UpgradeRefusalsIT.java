@@ -119,6 +119,7 @@ class UpgradeRefusalsIT {
     assertThat(database.texts("SELECT id FROM outbox_fallback")).hasSize(2);
 
     database.run(migration(36), migration(37));
+    database.upgrade(37);
     SchemaScripts.ADMIN.apply(database.admin());
 
     assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
