@@ -250,7 +250,16 @@ final class PostgresPendingStore implements PendingStore {
   public Page<Stored> read(
       OutboxName outbox, long after, long until, long[] skipped, Position offset)
       throws SQLException {
-    return rows.read(outbox, after, until, skipped, offset);
+    try {
+      return rows.read(outbox, after, until, skipped, offset);
+    } catch (SQLException e) {
+      // A role that may not read the table can still stream, as long as no row waits there.
+      Page<Row> keys = "42501".equals(e.getSQLState()) ? page(outbox, after, until, skipped) : null;
+      if (keys == null || !keys.rows().isEmpty()) {
+        throw e;
+      }
+      return new Page<>(List.of(), keys.until());
+    }
   }
 
   @Override
