@@ -109,6 +109,7 @@ public final class CdcValidation {
         return oneTableProblems(OneTableCheck.of(database, config), config);
       }
       DatabaseCheck check = DatabaseCheck.of(database, config);
+      DatabaseCheck.requireReplication(database, config);
       List<Problem> problems = new ArrayList<>(check.problems);
       // The connector creates its slot by itself, but cannot repair a publication.
       check

@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -108,9 +109,13 @@ public final class RecoveryWatch implements AutoCloseable {
       if (config.isOneTable()) {
         update(OneTableCheck.of(connection, config));
       } else {
-        connection
-            .unlessLocked(() -> DatabaseCheck.of(connection, config))
-            .ifPresent(checked -> update(checked.problems.stream().findFirst().orElse(null)));
+        Optional<DatabaseCheck> checked =
+            connection.unlessLocked(() -> DatabaseCheck.of(connection, config));
+        if (checked.isPresent() && checked.get().problems.isEmpty()) {
+          // A task that cannot read the tables instead fails without this right.
+          DatabaseCheck.requireReplication(connection, config);
+        }
+        checked.ifPresent(found -> update(found.problems.stream().findFirst().orElse(null)));
       }
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot check {}", config.address(), e);

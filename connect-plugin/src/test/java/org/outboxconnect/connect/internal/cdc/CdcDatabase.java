@@ -178,6 +178,13 @@ public final class CdcDatabase implements AutoCloseable {
     task.await(0);
   }
 
+  /** Also ends the stream, because the server checks the right only when a connection begins. */
+  void revokeReplication(String role) throws SQLException {
+    run(
+        "ALTER ROLE %s NOREPLICATION".formatted(role),
+        "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots");
+  }
+
   /** Also while a connector reads them. */
   void dropSlots() {
     dropSlots("true");

@@ -66,8 +66,8 @@ class DirectReaderIT {
     @Test
     @Tag("soak")
     @Override
-    void should_fail_when_the_role_loses_replication_while_it_runs() throws Exception {
-      super.should_fail_when_the_role_loses_replication_while_it_runs();
+    void should_fail_without_replication_under_exactly_once_until_it_is_granted() throws Exception {
+      super.should_fail_without_replication_under_exactly_once_until_it_is_granted();
     }
   }
 

@@ -87,6 +87,25 @@ class ObstaclesIT {
     }
   }
 
+  @Test
+  void should_deliver_while_the_role_lacks_replication() throws Exception {
+    database.run("CREATE ROLE revoked LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings("database.user", "revoked"))) {
+      database.awaitStreaming(task);
+      database.revokeReplication("revoked");
+      database.write("outbox_write", 1, 5);
+
+      assertThat(task.await(5)).isEqualTo(range(1, 5));
+      assertThat(database.status("problem")).contains("lacks REPLICATION", "from the table");
+
+      database.run("ALTER ROLE revoked REPLICATION");
+      awaitSlotSupplying(task);
+      database.write("outbox_write", 6, 6);
+      assertThat(task.await(6)).isEqualTo(range(1, 6));
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -94,7 +113,8 @@ class ObstaclesIT {
         "ALTER SEQUENCE outbox_position_seq CACHE 100",
         "ALTER TABLE outbox DISABLE TRIGGER outbox_order; ALTER TABLE outbox ENABLE TRIGGER outbox_order",
         "ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete; SELECT outbox_regenerate()",
-        "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY"
+        "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
+        "REVOKE SELECT ON outbox FROM outbox_relay"
       })
   void should_wait_for_the_slot_if_the_table_is_no_substitute(String reason) throws Exception {
     boolean isExactlyOnce = reason.equals("exactly-once");

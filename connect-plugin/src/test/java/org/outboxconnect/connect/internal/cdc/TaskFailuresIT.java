@@ -151,16 +151,26 @@ class TaskFailuresIT {
   }
 
   @Test
-  void should_fail_when_the_role_loses_replication_while_it_runs() throws Exception {
+  @SuppressWarnings("try") // the watch works in the background
+  void should_fail_without_replication_under_exactly_once_until_it_is_granted() throws Exception {
+    AtomicInteger restarts = new AtomicInteger();
     try (CdcDatabase database = new CdcDatabase()) {
       database.run(
           "DROP ROLE IF EXISTS demoted",
           "CREATE ROLE demoted LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
-      try (DrivenCdcTask task = new DrivenCdcTask(database.settings("database.user", "demoted"))) {
+      Map<String, String> settings =
+          database.settings("database.user", "demoted", "exactly.once.support", "required");
+      try (DrivenCdcTask task = new DrivenCdcTask(settings);
+          RecoveryWatch watch =
+              RecoveryWatch.start(
+                  new CdcConfig(settings), task, isRecovered -> restarts.incrementAndGet())) {
         task.await(0);
-        database.run("ALTER ROLE demoted NOREPLICATION");
+        database.revokeReplication("demoted");
 
-        assertFails(task, "database.user", "REPLICATION");
+        assertFails(task, "database.user", "lacks REPLICATION");
+        assertThat(restarts).hasValue(0);
+        database.run("ALTER ROLE demoted REPLICATION");
+        Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
       }
     }
   }

@@ -96,16 +96,14 @@ enum OperatorFault implements Fault {
     public String strike(Scenario scenario) throws Exception {
       CdcPipeline pipeline = scenario.pipeline();
       pipeline.run("ALTER ROLE %s NOREPLICATION".formatted(CdcPipeline.RELAY), DROP_CONNECTION);
-      Wait.require(
-          "the task to fail",
-          CdcPipeline.GENEROUS,
-          () -> pipeline.rest().status(CONNECTOR).failed());
-      assertThat(pipeline.rest().status(CONNECTOR).traces())
-          .containsPattern(NO_REPLICATION)
-          .contains("REPLICATION");
-      pipeline.run("ALTER ROLE %s REPLICATION".formatted(CdcPipeline.RELAY));
+      pipeline.awaitStatus("problem LIKE '%lacks REPLICATION%from the table%'");
+      scenario.awaitCommits(MEANWHILE);
       scenario.awaitArrival();
-      return "the task failed for lack of the privilege, and restarted by itself";
+      assertThat(pipeline.rest().status(CONNECTOR).running()).isTrue();
+      pipeline.run("ALTER ROLE %s REPLICATION".formatted(CdcPipeline.RELAY));
+      pipeline.awaitStatus("problem IS NULL");
+      pipeline.awaitStreaming();
+      return "events arrived from the table until the privilege was back";
     }
   },
 
@@ -133,8 +131,6 @@ enum OperatorFault implements Fault {
 
   private static final String DROP_CONNECTION =
       "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active";
-  private static final String NO_REPLICATION =
-      "permission denied to start WAL sender|role to start walsender";
   private static final int MEANWHILE = 200;
 
   private final String title;

@@ -107,8 +107,9 @@ public final class CdcConnection implements AutoCloseable {
     try {
       connectForReplication(config, config.driverProperties()).close();
     } catch (SQLException e) {
-      // Without a free WAL sender, the tables can still supply the events.
-      if (!"53300".equals(e.getSQLState())) {
+      if ("42501".equals(e.getSQLState())) {
+        throw new SQLException("The connector's role lacks REPLICATION", e.getSQLState());
+      } else if (!"53300".equals(e.getSQLState())) { // A WAL sender can become free later.
         throw e;
       }
     }

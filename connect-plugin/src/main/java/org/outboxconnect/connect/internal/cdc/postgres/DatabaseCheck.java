@@ -27,11 +27,8 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  */
 public final class DatabaseCheck {
 
-  private static final String SERVER =
-      """
-      SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN rolreplication OR rolsuper THEN 'ok' ELSE 'role' END
-      FROM pg_roles WHERE rolname = current_user
-      """;
+  private static final String REPLICATES =
+      "SELECT rolreplication OR rolsuper FROM pg_roles WHERE rolname = current_user";
 
   /**
    * Builds the statements that add {@code created_at} to a publication's column lists. In
@@ -100,13 +97,13 @@ public final class DatabaseCheck {
   private DatabaseCheck() {}
 
   /**
-   * Checks the database.
+   * Checks the database, but not the right to replicate, without which the tables still deliver.
    *
    * @throws SQLException if a query fails, or if the server is a standby. A standby is reported as
    *     a failure that can be retried, because it may be promoted at any moment.
    */
   public static DatabaseCheck of(CdcConnection database, CdcConfig config) throws SQLException {
-    requireReplicatingPrimary(database, config);
+    requirePrimary(database);
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();
     for (String installation : database.installations()) {
@@ -198,16 +195,19 @@ public final class DatabaseCheck {
     return Optional.ofNullable(streamFault);
   }
 
-  /** Throws unless the server is a primary, and the role may open a replication connection. */
-  static void requireReplicatingPrimary(CdcConnection database, CdcConfig config)
-      throws SQLException {
-    String server = database.one(SERVER, row -> row.getString(1));
-    if (server.equals("standby")) {
+  static void requirePrimary(CdcConnection database) throws SQLException {
+    if (database.one("SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
-    } else if (server.equals("role")) {
-      // The connector's role lacks the attribute REPLICATION. It may still be allowed to replicate,
-      // because managed database services grant that privilege through membership in another role.
-      // So test the privilege by opening a replication connection.
+    }
+  }
+
+  /**
+   * Throws unless the role may open a replication connection. Managed services grant that through
+   * another role, so a role without the attribute REPLICATION has to try it.
+   */
+  public static void requireReplication(CdcConnection database, CdcConfig config)
+      throws SQLException {
+    if (!database.one(REPLICATES, row -> row.getBoolean(1))) {
       CdcConnection.tryReplication(config);
     }
   }

@@ -88,7 +88,8 @@ public record OneTableCheck(
    * @throws SQLException if a query fails, or if the server is a standby
    */
   public static OneTableCheck of(CdcConnection database, CdcConfig config) throws SQLException {
-    DatabaseCheck.requireReplicatingPrimary(database, config);
+    DatabaseCheck.requirePrimary(database);
+    DatabaseCheck.requireReplication(database, config);
     SlotState slot = database.one(SLOT, row -> SlotState.valueOf(row.getString(1)), config.slot());
     Optional<Publication> publication =
         database

@@ -105,6 +105,7 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public long idlePosition() throws SQLException {
+    DatabaseCheck.requireReplication(database, config);
     return idlePosition(database, config);
   }
 

@@ -35,7 +35,7 @@ public interface SlotStore {
 
   /**
    * Returns the slot's confirmed LSN. This method throws while the slot is in use, because that LSN
-   * can then still change.
+   * can then still change, and if the role may not read the slot.
    */
   long idlePosition() throws SQLException;
 
