@@ -239,7 +239,7 @@ jq -n --arg name "$DATABASE" --arg writer "$WRITER" --argjson port "$pg_port" '{
 jq -n --arg schema "$SCHEMA" '{outbox: {relay: "polling", schema: $schema},
   connector: {preset: "no-overrides", topicPattern: "billing.${aggregate_type}", tasksMax: 2}}' >"$work/polling.json"
 jq -n '{serviceMonitor: {enabled: true, labels: {release: "true"}}, prometheusRule: {enabled: true},
-  connector: {preset: "high-throughput", topicPattern: "shop.${aggregate_type}",
+  connector: {preset: "exactly-once", topicPattern: "shop.${aggregate_type}",
     config: {"producer.override.max.request.size": 2000000, "errors.log.enable": false, "producer.override.batch.size": ""}}
   }' >"$work/optional.json"
 
@@ -251,6 +251,7 @@ for key in image.repository database.{host,name} {install,cleanup,monitor}.secre
   rejected "$key is required" --set "$key="
 done
 rejected above --set spill.above=10G
+rejected 'keys of each removed preset' --set connector.preset=direct
 rejected hots --set database.hots=db
 rejected passwordReference --set connector.passwordReference=hunter2
 rejected 'cannot set slot.name' --set 'connector.config.slot\.name=other'
@@ -302,7 +303,7 @@ sql "SELECT outbox_write('order', '1', 'OrderPlaced', '{}')" >/dev/null
 slot=$(sql 'SELECT slot_name, confirmed_flush_lsn FROM pg_replication_slots')
 deployed shop-orders -f "$work/optional.json"
 deployed billing -f "$work/polling.json" --set serviceMonitor.enabled=true
-same_connector shop-orders --preset high-throughput --topic-pattern 'shop.${aggregate_type}' \
+same_connector shop-orders --preset exactly-once --topic-pattern 'shop.${aggregate_type}' \
   --set producer.override.max.request.size=2000000 --set errors.log.enable=false --set producer.override.batch.size=
 equal 'open ports' '[8083]' "$(field networkpolicy/billing-connect-rest '[.spec.ingress[].ports[].port]')"
 kubectl get kafkaconnectors -o yaml >"$work/connectors.yaml"

@@ -77,7 +77,7 @@ connector:
   passwordReference: ""
   # The role logs in without a password, and the three values above are not used.
   passwordless: false
-  # low-latency, high-throughput, exactly-once, direct or no-overrides. Polling has only no-overrides.
+  # exactly-once or no-overrides. Polling has only no-overrides.
   # That preset asks for three replicas; for a smaller cluster, see docs/guides/connectors.md#topics.
   preset: ""
   # The topic names. Default: ${aggregate_type}.events.

@@ -4,6 +4,8 @@
 {{- $cdc := eq .Values.outbox.relay "cdc" }}
 {{- if and (not $cdc) (or .Values.outbox.slot .Values.outbox.publication) }}
 {{- fail "The polling relay has no slot or publication. [Hint: remove outbox.slot and outbox.publication]" }}
+{{- else if not (has $own.preset (list "" "exactly-once" "no-overrides")) }}
+{{- fail (printf "The connector.preset %s is unknown. [Hint: remove it, or choose exactly-once or no-overrides. CHANGELOG.md has the keys of each removed preset, which you can put into connector.config]" $own.preset) }}
 {{- else if and (not $cdc) (not (has $own.preset (list "" "no-overrides"))) }}
 {{- fail "The polling relay has only the connector.preset no-overrides" }}
 {{- end }}

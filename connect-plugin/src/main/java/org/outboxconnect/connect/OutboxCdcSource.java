@@ -7,8 +7,7 @@ import org.outboxconnect.connect.internal.cdc.SlotConnector;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Relays outbox events from a replication slot. The WAL is decoded either by Debezium's PostgreSQL
- * connector or by the direct reader, which is this project's own decoder. With either decoder, this
+ * Relays outbox events from a replication slot, which Debezium's PostgreSQL connector decodes. This
  * connector itself chooses the settings that delivery depends on, checks the database, and decides
  * where streaming resumes after a restart.
  */
@@ -68,11 +67,6 @@ public final class OutboxCdcSource extends SlotConnector {
       `database.connection.factory.class`, `sourceinfo.struct.maker`, \
       `queue.provider.type` or `poll.dispatch.interval.ms`, the task logs the reason when it starts \
       and uses Debezium's plain path. The records are the same.
-
-      **Direct reader.** With `reader=direct` the connector decodes the WAL itself, and gives the \
-      same records and offsets. It rejects Debezium's keys, except `database.*` for the address, \
-      login and TLS, `topic.heartbeat.*` and those on this page that do not concern Debezium's \
-      reader. See [when to choose it](../guides/connectors.md#the-direct-reader).
 
       **Status.** Each heartbeat tells [`outbox_status`](sql.md#outbox_status) how far Kafka has \
       acknowledged the events, so `relay_delay` does not depend on the worker's offset flush, \

@@ -13,9 +13,7 @@ cdc:
   slot.name: Each connector needs a slot of its own.
   exactly.once.support: Rejects a worker that would send without Kafka transactions.
   transaction.boundary: Each poll is one Kafka transaction, which includes Connect's offset.
-  poll.interval.ms: Without the [fast path](OutboxCdcSource.md#behaviour), a lower value is faster but uses more CPU when idle.
-  max.batch.size: With exactly-once, it limits the size of a Kafka transaction. Without the fast path or the direct reader, it must be below `max.queue.size`, by default 8192.
-  reader: Decodes the WAL without Debezium's connector, [which takes less CPU time](../guides/connectors.md#the-direct-reader).
+  max.batch.size: With exactly-once, it limits the size of a Kafka transaction.
   producer.override.enable.idempotence: Connect disables idempotence by default. A request that is retried after a lost response would then be stored twice.
   producer.override.linger.ms: Waiting adds latency, but sends fewer, larger requests. With exactly-once it adds none, because each commit flushes the producer.
   producer.override.batch.size: Connect sends one request at a time by default, so draining a backlog needs large batches.
@@ -49,7 +47,7 @@ cdc:
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
 one-table:
-  connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for the direct reader, probes and timestamps.
+  connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for probes and timestamps.
   transforms.guard.on.violation: There is no table in which to park an event. The alternative is `quarantine`.
 one-table-debezium:
   connector.class: Debezium's PostgreSQL connector. It never deletes a row, so it cannot relay a full installation.
@@ -68,7 +66,7 @@ one-table-debezium:
   status.update.interval.ms: At most a quarter of the server's `wal_sender_timeout`, which CloudNativePG sets to 5 seconds. Otherwise the server ends the stream whenever Kafka is slow.
   heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
   heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/debezium-connector.md#other-connectors-on-the-database).
-  poll.interval.ms: The default of `OutboxCdcSource`; see above.
+  poll.interval.ms: The default of [`OutboxCdcSource`](OutboxCdcSource.md).
   max.batch.size: See `poll.interval.ms`.
   max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.
   errors.tolerance: With `all`, events are lost silently, because source connectors have no dead-letter queue.

@@ -93,7 +93,6 @@ final class CdcSimulation {
         List.of("database.hostname", "database.dbname", "database.user", "topic.prefix")) {
       settings.put(required, "outbox");
     }
-    settings.put("reader", "direct");
     settings.put("max.batch.size", "12"); // so that small batches count as a backlog too
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("retriable.restart.connector.wait.ms", "250");

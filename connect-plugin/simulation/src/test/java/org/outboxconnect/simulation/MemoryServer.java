@@ -28,10 +28,9 @@ final class MemoryServer {
    * A record of the WAL that a slot decodes.
    *
    * @param event null for a heartbeat
-   * @param message null if the slot leaves the change out
+   * @param relation null if the slot leaves the change out
    */
-  @SuppressWarnings("ArrayRecordComponent")
-  record Change(long lsn, Event event, byte[] message) {}
+  record Change(long lsn, Event event, Wire.Relation relation) {}
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
@@ -87,11 +86,11 @@ final class MemoryServer {
 
     private void insert(long lsn, Event event) {
       lastPosition = Math.max(lastPosition, event.number());
-      byte[] message =
+      Wire.Relation relation =
           tables().isPublished
-              ? Wire.row(event)
-              : tables().hasPartialColumns ? Wire.partialRow(event) : null;
-      changes.add(new Change(lsn, event, isMissed ? null : message));
+              ? Wire.Relation.OUTBOX
+              : tables().hasPartialColumns ? Wire.Relation.PARTIAL_OUTBOX : null;
+      changes.add(new Change(lsn, event, isMissed ? null : relation));
     }
 
     void write(Event event) {
@@ -105,7 +104,7 @@ final class MemoryServer {
     }
 
     void writeHeartbeat() {
-      changes.add(new Change(append(), null, Wire.heartbeat()));
+      changes.add(new Change(append(), null, Wire.Relation.HEARTBEATS));
     }
 
     Commit commit() {

@@ -1,38 +1,34 @@
 package org.outboxconnect.simulation;
 
-import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.read.ChangeDecoder;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 
 /** A reader of the slot. Its batches can end inside a transaction. */
 final class MemoryStream implements ChangeStream {
 
-  @SuppressWarnings("ArrayRecordComponent")
-  private record Message(long lsn, byte[] bytes) {}
-
   private final MemoryStore store;
   private final MemoryServer server;
-  private final ChangeDecoder decoder;
-  private final Deque<Message> socket =
-      new ArrayDeque<>(
-          List.of(
-              new Message(0, Wire.OUTBOX),
-              new Message(0, Wire.PARTIAL_OUTBOX),
-              new Message(0, Wire.HEARTBEATS)));
+  private final Wire wire;
+  private final Position.Origin origin;
+  private final Deque<SourceRecord> socket = new ArrayDeque<>();
+  private Position position = Position.NONE;
+  private long previousCommit;
   private long sentLsn;
 
   MemoryStream(MemoryStore store, Position.Origin origin, long startLsn) {
     this.store = store;
     this.server = store.server;
-    this.decoder = new ChangeDecoder(store.config, store.catalog(), origin);
+    this.wire = new Wire(new ChangeEvents(store.config));
+    this.origin = origin;
     this.sentLsn = startLsn;
     server.giveSlotTo(this);
   }
@@ -56,11 +52,7 @@ final class MemoryStream implements ChangeStream {
     List<SourceRecord> batch = new ArrayList<>();
     int size = store.schedule.fillsBatches ? 1_024 : store.schedule.between(1, 2 * store.pageRows);
     while (batch.size() < size && !socket.isEmpty()) {
-      Message message = socket.removeFirst();
-      SourceRecord change = decoder.decode(ByteBuffer.wrap(message.bytes), message.lsn);
-      if (change != null) {
-        batch.add(change);
-      }
+      batch.add(socket.removeFirst());
     }
     store.schedule.blockFor(batch.isEmpty() ? 100 : 1);
     return batch;
@@ -69,14 +61,30 @@ final class MemoryStream implements ChangeStream {
   private void fillSocket() {
     for (MemoryServer.Commit commit : server.commitsFrom(sentLsn)) {
       if (commit.endLsn() <= server.readableLsn()) {
-        socket.add(new Message(0, Wire.begin(commit.id(), commit.micros())));
         commit.changes().stream()
-            .filter(change -> change.message() != null)
-            .forEach(change -> socket.add(new Message(change.lsn(), change.message())));
-        socket.add(new Message(0, Wire.commit(commit.endLsn())));
+            .filter(change -> change.relation() != null)
+            .forEach(change -> send(commit, change));
+        previousCommit = commit.endLsn();
         sentLsn = commit.endLsn();
       }
     }
+  }
+
+  private void send(MemoryServer.Commit commit, MemoryServer.Change change) {
+    Map<String, Object> offset =
+        Map.of(
+            "messageType",
+            "INSERT",
+            "lsn",
+            change.lsn(),
+            "lsn_commit",
+            previousCommit,
+            "txId",
+            commit.id(),
+            "ts_usec",
+            commit.micros());
+    position = position.next(offset, origin);
+    socket.add(wire.insert(change, position));
   }
 
   @Override

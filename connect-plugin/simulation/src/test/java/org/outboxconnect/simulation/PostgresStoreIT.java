@@ -10,6 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.connect.source.SourceTaskContext;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -17,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
-import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
+import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -71,7 +74,27 @@ class PostgresStoreIT extends StoreContractTest {
   CdcStore connect() throws SQLException {
     CdcConfig config = config();
     return new PostgresCdcStore(
-        config, (connection, catalog, origin) -> DirectStream.start(config, catalog, origin));
+        config,
+        (connection, origin) ->
+            DebeziumStream.start(config, true, new NoWorker(), connection, origin));
+  }
+
+  /** The stream gives Debezium an offset reader of its own. */
+  private static final class NoWorker implements SourceTaskContext {
+    @Override
+    public Map<String, String> configs() {
+      return Map.of();
+    }
+
+    @Override
+    public OffsetStorageReader offsetStorageReader() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public PluginMetrics pluginMetrics() {
+      throw new UnsupportedOperationException();
+    }
   }
 
   @Override

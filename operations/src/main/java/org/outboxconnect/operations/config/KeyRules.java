@@ -91,8 +91,7 @@ final class KeyRules {
       case CDC, ONE_TABLE -> {
         setup.rejected(
             "connector-value",
-            CdcValidation.validateOffline(
-                resolved(setup, new OutboxCdcSource().config()), DEBEZIUM_KEYS));
+            CdcValidation.validateOffline(resolved(setup, new OutboxCdcSource().config())));
         checkSpelling(setup);
       }
       case POLLING -> {
@@ -100,13 +99,6 @@ final class KeyRules {
         setup.rejected("connector-value", source.validateOffline(resolved(setup, source.config())));
       }
       default -> {
-        if (setup.is("reader", "direct")) {
-          setup.error(
-              "connector-class",
-              "reader",
-              "only OutboxCdcSource has the direct reader",
-              "use that class, or remove the key");
-        }
         Stream.of("database.hostname", "database.user", "database.dbname", "topic.prefix")
             .filter(key -> !setup.has(key))
             .forEach(key ->

@@ -160,7 +160,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--backlogs",
       description =
-          "pipeline: only the drains against Debezium: through the slot with each reader, and from the table after a lost slot. Every second pair also drains ten times the events.")
+          "pipeline: only the drains against Debezium: through the slot, and from the table after a lost slot. Every second pair also drains ten times the events.")
   private boolean backlogs;
 
   @Option(
@@ -183,7 +183,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "SIDE",
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
-              + " print their times, CPU time per event by thread group, and the ratio of the first two. Sides: ours, direct, debezium, bare,"
+              + " print their times, CPU time per event by thread group, and the ratio of the first two. Sides: ours, debezium, bare,"
               + " exactly_once, plain_path.")
   private List<Contender> drains = new ArrayList<>();
 

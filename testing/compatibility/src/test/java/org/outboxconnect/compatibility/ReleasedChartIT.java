@@ -42,8 +42,7 @@ class ReleasedChartIT {
   /** The values below {@code connector}: each preset, and each rule about parking both ways. */
   static Stream<Map<String, ?>> connectors() {
     Stream<Map<String, ?>> presets =
-        Stream.of("", "low-latency", "exactly-once", "direct", "no-overrides")
-            .map(preset -> Map.of("preset", preset));
+        Stream.of("", "exactly-once", "no-overrides").map(preset -> Map.of("preset", preset));
     Stream<Map<String, ?>> configs =
         Stream.of(
                 withSmt("guard,headers,outbox,own", CONNECT + "RegexRouter"),

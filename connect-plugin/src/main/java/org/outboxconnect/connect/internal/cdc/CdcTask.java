@@ -21,7 +21,6 @@ import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
-import org.outboxconnect.connect.internal.cdc.reader.DirectStream;
 import org.outboxconnect.connect.internal.cdc.reader.FastPath;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
@@ -73,11 +72,11 @@ public final class CdcTask extends SourceTask {
     SingleRelease.require();
     RestartChannel restarts = new RestartChannel(given, () -> connect(new CdcConfig(given)));
     restarts.answer(given, 0);
-    List<Problem> problems = CdcValidation.settingProblems(new CdcConfig(given));
+    config = new CdcConfig(given);
+    List<Problem> problems = CdcValidation.settingProblems(config.given());
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
     }
-    config = new CdcConfig(given);
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
     Feedback feedback = Feedback.of(new Reports(connections, config.slot()), restarts);
@@ -107,28 +106,13 @@ public final class CdcTask extends SourceTask {
   }
 
   private SlotSession.Opener sessions(TaskServices services) {
-    if (config.isOneTable()) {
-      boolean fast = FastPath.isUsable(config);
-      return () ->
-          new OneTableSession(
-              services,
-              new OneTableDatabase(
-                  config,
-                  (database, origin) ->
-                      DebeziumStream.start(config, fast, context, database, origin)));
-    }
-    PostgresCdcStore.Reader reader = reader();
-    return () -> Session.open(services, new PostgresCdcStore(config, reader));
-  }
-
-  private PostgresCdcStore.Reader reader() {
-    if (config.isDirect()) {
-      LOG.info("Slot [{}] is read by the direct reader", config.slot());
-      return (database, catalog, origin) -> DirectStream.start(config, catalog, origin);
-    }
     boolean fast = FastPath.isUsable(config);
-    return (database, catalog, origin) ->
-        DebeziumStream.start(config, fast, context, database, origin);
+    PostgresCdcStore.Reader reader =
+        (database, origin) -> DebeziumStream.start(config, fast, context, database, origin);
+    if (config.isOneTable()) {
+      return () -> new OneTableSession(services, new OneTableDatabase(config, reader));
+    }
+    return () -> Session.open(services, new PostgresCdcStore(config, reader));
   }
 
   private Position storedOffset() {

@@ -13,7 +13,6 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Chain;
-import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
 import org.outboxconnect.connect.internal.cdc.config.OwnedSettings;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
@@ -53,12 +52,13 @@ public final class CdcValidation {
     }
     if (isValid(values)) {
       CdcConfig config = new CdcConfig(settings);
-      settingProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
+      settingProblems(config.given())
+          .forEach(problem -> report(values, problem.key(), problem.text()));
       reportMisspeltKeys(config, values);
       if (isValid(values)) {
         databaseProblems(config).forEach(problem -> report(values, problem.key(), problem.text()));
       }
-      if (isValid(values) && !config.isDirect()) {
+      if (isValid(values)) {
         addDebeziumErrors(config, values);
       }
     }
@@ -66,9 +66,9 @@ public final class CdcValidation {
   }
 
   /** The part of {@link #validate} that needs neither a database nor Debezium. */
-  public static Config validateOffline(Map<String, String> settings, Set<String> debeziumKeys) {
+  public static Config validateOffline(Map<String, String> settings) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
-    return report(values, settingProblems(settings, debeziumKeys));
+    return report(values, settingProblems(settings));
   }
 
   /**
@@ -88,18 +88,9 @@ public final class CdcValidation {
     return report(new HashMap<>(), OwnedSettings.filterProblems(settings, outboxes));
   }
 
-  static List<Problem> settingProblems(CdcConfig config) {
-    return settingProblems(
-        config.given(), config.isDirect() ? DebeziumStream.connector().config().names() : Set.of());
-  }
-
-  private static List<Problem> settingProblems(
-      Map<String, String> settings, Set<String> debeziumKeys) {
+  static List<Problem> settingProblems(Map<String, String> settings) {
     List<Problem> problems = new ArrayList<>(OwnedSettings.problems(settings));
     problems.addAll(new Chain(settings).problems());
-    if (CdcConfig.isDirect(settings)) {
-      problems.addAll(DirectSettings.problems(settings, debeziumKeys));
-    }
     return problems;
   }
 

@@ -21,9 +21,6 @@ public final class CdcDatabase implements AutoCloseable {
   private static final Map<String, PostgresServer> SERVERS = new HashMap<>();
   private static final AtomicInteger NUMBER = new AtomicInteger();
 
-  /** {@link DirectReaderIT} changes it while it repeats other classes. */
-  static String reader = "debezium";
-
   private final String name = "cdc_" + NUMBER.incrementAndGet();
   private final PostgresServer server;
   private Connection admin;
@@ -54,12 +51,13 @@ public final class CdcDatabase implements AutoCloseable {
     run(template, "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
   }
 
-  static boolean isDirect() {
-    return reader.equals("direct");
-  }
-
   PostgresServer server() {
     return server;
+  }
+
+  /** A value of database.hostname that names the server twice. */
+  String hostList() {
+    return "%1$s:%2$d,%1$s".formatted(server.host(), server.port());
   }
 
   Connection connect() throws SQLException {
@@ -93,14 +91,11 @@ public final class CdcDatabase implements AutoCloseable {
     settings.put("transforms", "outbox");
     settings.put("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter");
     settings.put("heartbeat.interval.ms", "200");
-    settings.put("reader", reader);
     for (int i = 0; i < keysAndValues.length; i += 2) {
       settings.put(keysAndValues[i], keysAndValues[i + 1]);
     }
     settings.values().removeIf(value -> value == null);
-    if (settings.get("reader").equals("debezium")) {
-      settings.putIfAbsent("poll.interval.ms", "10");
-    }
+    settings.putIfAbsent("poll.interval.ms", "10");
     return settings;
   }
 

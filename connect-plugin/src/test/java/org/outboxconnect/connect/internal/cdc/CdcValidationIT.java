@@ -75,7 +75,6 @@ class CdcValidationIT {
           publication.name                       | missing        | does not exist
           publication.name                       | empty          | is registered for
           publication.name                       | other_service  | is registered for
-          reader                                 | own            | direct
           slot.nmae                              | outbox         | did you mean slot.name
           databse.sslmode                        | verify-full    | did you mean database.sslmode
           max.queue.size                         | 1              | max.queue.size
@@ -91,26 +90,16 @@ class CdcValidationIT {
   }
 
   @Test
-  void should_reject_the_settings_of_debeziums_reader_by_name_for_the_direct_one() {
+  void should_accept_the_settings_of_a_connector_that_had_the_direct_reader() {
     assertThat(
             errors(
                 "reader",
                 "direct",
-                "database.sslmode",
-                "prefer",
-                "snapshot.mode",
-                "never",
-                "max.queue.size",
-                "9000",
-                "signal.kafka.topic",
-                "signals",
-                "database.initial.statements",
-                "SELECT 1"))
-        .containsOnlyKeys(
-            "max.queue.size",
-            "signal.kafka.topic",
-            "database.initial.statements",
-            "connector.class");
+                "max.batch.size",
+                "20000",
+                "database.hostname",
+                database.hostList()))
+        .isEmpty();
   }
 
   @Test

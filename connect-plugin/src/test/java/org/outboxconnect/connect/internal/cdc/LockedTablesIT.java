@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.TableLock;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -34,11 +33,10 @@ class LockedTablesIT {
 
   private int written;
 
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_deliver_while_any_other_table_is_locked(String reader) throws Exception {
+  @Test
+  void should_deliver_while_any_other_table_is_locked() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
-        DrivenCdcTask task = start(database, reader)) {
+        DrivenCdcTask task = start(database)) {
       List<String> tables = new ArrayList<>(database.texts(TableLock.OUR_TABLES));
       assertThat(tables.remove("outbox")).isTrue();
       List<String> awaited = new ArrayList<>();
@@ -73,16 +71,10 @@ class LockedTablesIT {
 
   /** The check writes to the first table, and the record of a confirmation to the second. */
   @ParameterizedTest
-  @CsvSource({
-    "debezium, outbox_slots",
-    "direct, outbox_slots",
-    "debezium, outbox_baselines",
-    "direct, outbox_baselines"
-  })
-  void should_not_confirm_the_slot_without_its_check_or_its_record(String reader, String table)
-      throws Exception {
+  @ValueSource(strings = {"outbox_slots", "outbox_baselines"})
+  void should_not_confirm_the_slot_without_its_check_or_its_record(String table) throws Exception {
     try (CdcDatabase database = new CdcDatabase();
-        DrivenCdcTask task = start(database, reader)) {
+        DrivenCdcTask task = start(database)) {
       long unconfirmable;
       try (TableLock lock = new TableLock(database.connect(), table, "SHARE")) {
         pollUntilAwaited(lock, task);
@@ -118,9 +110,8 @@ class LockedTablesIT {
   }
 
   /** The task has delivered an event, so it knows the definitions of its tables. */
-  private DrivenCdcTask start(CdcDatabase database, String reader) throws Exception {
-    DrivenCdcTask task =
-        new DrivenCdcTask(database.settings("reader", reader, "heartbeat.interval.ms", "100"));
+  private DrivenCdcTask start(CdcDatabase database) throws Exception {
+    DrivenCdcTask task = new DrivenCdcTask(database.settings("heartbeat.interval.ms", "100"));
     database.run(TableLock.INSERT.formatted(++written));
     task.await(written);
     return task;

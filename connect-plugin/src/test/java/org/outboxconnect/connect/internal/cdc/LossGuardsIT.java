@@ -139,16 +139,16 @@ class LossGuardsIT {
     database.dropSlots();
 
     new QuarantinedEvents(new CdcConfig(database.settings()))
-        .keep(new OutboxTables().insertedBy(DecodedOutbox.event()).orElseThrow());
+        .keep(new OutboxTables().insertedBy(SampleOutbox.event()).orElseThrow());
 
     assertThat(database.texts("SELECT event_id FROM outbox_quarantined"))
-        .containsExactly(DecodedOutbox.EVENT_ID);
+        .containsExactly(SampleOutbox.EVENT_ID);
   }
 
   @Test
   void should_not_report_a_quarantined_event_as_stored_before_the_standbys_have_it()
       throws Exception {
-    CapturedRow row = new OutboxTables().insertedBy(DecodedOutbox.event()).orElseThrow();
+    CapturedRow row = new OutboxTables().insertedBy(SampleOutbox.event()).orElseThrow();
     var events = new QuarantinedEvents(new CdcConfig(database.settings()));
     database.run("SELECT pg_create_physical_replication_slot('standby', true)");
     database.server().set("synchronized_standby_slots", "standby");
@@ -174,7 +174,7 @@ class LossGuardsIT {
 
     events.keep(row);
     assertThat(database.texts("SELECT event_id FROM outbox_quarantined"))
-        .containsExactly(DecodedOutbox.EVENT_ID);
+        .containsExactly(SampleOutbox.EVENT_ID);
   }
 
   @Test

@@ -17,16 +17,16 @@ class QuarantinedEventsTest {
 
   @Test
   void should_fail_when_it_is_interrupted_while_the_database_is_down() throws Exception {
-    CapturedRow row = new OutboxTables().insertedBy(DecodedOutbox.event()).orElseThrow();
+    CapturedRow row = new OutboxTables().insertedBy(SampleOutbox.event()).orElseThrow();
     try (Socket notListening = new Socket()) {
       notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       String port = Integer.toString(notListening.getLocalPort());
-      var events = new QuarantinedEvents(DecodedOutbox.config(Map.of("database.port", port)));
+      var events = new QuarantinedEvents(SampleOutbox.config(Map.of("database.port", port)));
 
       Thread.currentThread().interrupt();
       assertThatThrownBy(() -> events.keep(row))
           .isExactlyInstanceOf(ConnectException.class)
-          .hasMessageContainingAll("Cannot store", DecodedOutbox.EVENT_ID, "restart the task");
+          .hasMessageContainingAll("Cannot store", SampleOutbox.EVENT_ID, "restart the task");
     } finally {
       Thread.interrupted();
     }

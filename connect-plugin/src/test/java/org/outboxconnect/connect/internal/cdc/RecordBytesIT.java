@@ -10,8 +10,6 @@ import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 
 /** A converter that writes schemas must not see which route an event took. */
@@ -46,10 +44,8 @@ class RecordBytesIT {
           "timestamptz DEFAULT '2026-03-04 05:06:07.1+02'",
           "bytea DEFAULT '\\x00ff'");
 
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_give_the_bytes_of_debeziums_streamed_row_by_every_route(String reader)
-      throws Exception {
+  @Test
+  void should_give_the_bytes_of_debeziums_streamed_row_by_every_route() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
       database.run("SELECT outbox_create('public', 'renamed')");
       database.dropSlots();
@@ -62,7 +58,7 @@ class RecordBytesIT {
           EVENT.formatted("renamed_write"),
           "ALTER TABLE renamed RENAME TO moved");
 
-      try (DrivenCdcTask task = new DrivenCdcTask(database.settings("reader", reader))) {
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.await(5); // The renamed outbox's event comes from both the slot and the table.
 
         assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(2);

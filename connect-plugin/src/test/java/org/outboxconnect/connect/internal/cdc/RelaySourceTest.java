@@ -26,7 +26,7 @@ class RelaySourceTest {
 
     assertThatThrownBy(source::fillGate)
         .isExactlyInstanceOf(ConnectException.class)
-        .hasMessageContainingAll(DecodedOutbox.EVENT_ID, "[elsewhere]", "guard.on.violation");
+        .hasMessageContainingAll(SampleOutbox.EVENT_ID, "[elsewhere]", "guard.on.violation");
   }
 
   @Test
@@ -40,7 +40,7 @@ class RelaySourceTest {
   }
 
   private static CdcConfig withOwnSmt(String policy) {
-    return DecodedOutbox.config(
+    return SampleOutbox.config(
         Map.of(
             "transforms", "guard,outbox,own",
             "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
@@ -52,7 +52,7 @@ class RelaySourceTest {
   }
 
   private static CdcEvent event(CdcConfig config) throws Exception {
-    return new ChangeEvents(config).event(DecodedOutbox.event(), "public.outbox");
+    return new ChangeEvents(config).event(SampleOutbox.event(), "public.outbox");
   }
 
   private static RecordMetadata sentTo(String topic) {

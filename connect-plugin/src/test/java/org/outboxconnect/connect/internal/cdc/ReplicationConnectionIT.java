@@ -7,8 +7,8 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 
@@ -22,24 +22,17 @@ class ReplicationConnectionIT {
   private static final String QUEUE_BYTES = "1000000";
 
   @ParameterizedTest
-  @CsvSource({"debezium, true, " + BACKLOG, "debezium, false, " + BACKLOG, "direct, true, 1"})
-  void should_let_the_server_shut_down_while_the_task_is_not_polled(
-      String reader, String fastPath, int events) throws Exception {
+  @ValueSource(strings = {"true", "false"})
+  void should_let_the_server_shut_down_while_the_task_is_not_polled(String fastPath)
+      throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task =
             new DrivenCdcTask(
                 database.settings(
-                    "reader",
-                    reader,
-                    "fast.path.enabled",
-                    reader.equals("direct") ? null : fastPath,
-                    "max.queue.size.in.bytes",
-                    QUEUE_BYTES))) {
+                    "fast.path.enabled", fastPath, "max.queue.size.in.bytes", QUEUE_BYTES))) {
       task.await(0);
-      writeLargeEvents(database, events);
-      if (events == BACKLOG) {
-        awaitFullSockets(database);
-      }
+      writeLargeEvents(database, BACKLOG);
+      awaitFullSockets(database);
       assertThat(database.has("SELECT 1 FROM pg_replication_slots WHERE active")).isTrue();
 
       CompletableFuture<Void> shutdown = CompletableFuture.runAsync(database.server()::stop);
@@ -50,20 +43,17 @@ class ReplicationConnectionIT {
         database.restart();
       }
 
-      assertThat(task.await(events)).hasSize(events);
+      assertThat(task.await(BACKLOG)).hasSize(BACKLOG);
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_stream_a_transaction_for_longer_than_the_databases_timeouts(String reader)
-      throws Exception {
+  @Test
+  void should_stream_a_transaction_for_longer_than_the_databases_timeouts() throws Exception {
     try (CdcDatabase database = new CdcDatabase(19)) {
       String alter = "ALTER DATABASE %s SET ".formatted(database.settings().get("database.dbname"));
       database.run(alter + "transaction_timeout = '2s'", alter + "idle_session_timeout = '2s'");
       try (DrivenCdcTask task =
-          new DrivenCdcTask(
-              database.settings("reader", reader, "max.queue.size.in.bytes", QUEUE_BYTES))) {
+          new DrivenCdcTask(database.settings("max.queue.size.in.bytes", QUEUE_BYTES))) {
         task.await(0);
         writeLargeEvents(database, BACKLOG);
         awaitFullSockets(database);
@@ -75,6 +65,26 @@ class ReplicationConnectionIT {
         assertThat(task.await(BACKLOG)).hasSize(BACKLOG);
         assertThat(task.count("sessions-opened-total")).isOne();
       }
+    }
+  }
+
+  @Test
+  void should_stay_connected_while_nobody_polls() throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task =
+            new DrivenCdcTask(database.settings("driver.options", "-c wal_sender_timeout=1s"))) {
+      task.await(0);
+      String later = database.texts("SELECT now() + '2s'").get(0);
+      Wait.require(
+          "a later status",
+          DrivenCdcTask.TIMEOUT,
+          () ->
+              database.has(
+                  "SELECT 1 FROM pg_stat_replication WHERE now() > '%s'".formatted(later)));
+      database.write("outbox_write", 1, 1);
+
+      assertThat(task.await(1)).containsExactly(1);
+      assertThat(task.count("sessions-opened-total")).isOne();
     }
   }
 

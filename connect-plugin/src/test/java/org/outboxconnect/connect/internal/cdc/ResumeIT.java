@@ -158,7 +158,44 @@ class ResumeIT {
     }
   }
 
-  /** Only Debezium's reader sees a transaction that has nothing but a logical decoding message. */
+  /**
+   * The direct reader of 0.9.0 stored these keys, did not see a transaction that has only a
+   * message, and allowed several hosts, and batches that exceed Debezium's queue.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"true", "false"})
+  void should_continue_a_connector_that_had_the_direct_reader(String fastPath) throws Exception {
+    database.write("outbox_write", 1, 1);
+    database.run("SELECT pg_logical_emit_message(true, 'other', 'x')");
+    database.write("outbox_write", 2, 4);
+    Map<String, Object> offset = unconfirmedOffset(4, 2);
+    List<String> keys =
+        List.of(
+            "lsn",
+            "lsn_proc",
+            "lsn_commit",
+            "lsn_events_processed",
+            "messageType",
+            "ts_usec",
+            "txId",
+            "outbox_source",
+            "outbox_session",
+            "outbox_row");
+    offset.keySet().retainAll(keys);
+    assertThat(offset).containsOnlyKeys(keys);
+    Map<String, String> settings = exactlyOnce();
+    settings.putAll(
+        Map.of("reader", "direct", "max.batch.size", "20000", "fast.path.enabled", fastPath));
+    settings.put("database.hostname", database.hostList());
+
+    try (DrivenCdcTask task = new DrivenCdcTask(settings, offset)) {
+      assertThat(task.await(2)).containsExactly(3, 4);
+      assertThat(task.count("sessions-opened-total")).isOne();
+      assertThat(database.has("SELECT 1 FROM pg_replication_slots WHERE active")).isTrue();
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
   @Test
   void should_verify_an_offset_that_follows_another_application_s_message() throws Exception {
     database.write("outbox_write", 1, 1);

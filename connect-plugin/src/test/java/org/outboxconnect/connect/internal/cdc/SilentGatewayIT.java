@@ -14,8 +14,6 @@ import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.net.TcpProxy;
 
 /** A gateway drops open connections without telling either end, and passes new ones. */
@@ -35,14 +33,13 @@ class SilentGatewayIT {
 
   private static volatile int gatewayPort;
 
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_resume_when_all_connections_are_dropped(String reader) throws Exception {
+  @Test
+  void should_resume_when_all_connections_are_dropped() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
         TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
       Map<String, String> settings =
-          database.settings("reader", reader, "database.port", Integer.toString(gateway.port()));
+          database.settings("database.port", Integer.toString(gateway.port()));
 
       assertThat(timeToResume(database, settings, gateway, oldRoute))
           .isLessThan(Duration.ofSeconds(QUERY_TIMEOUT_SECONDS + MARGIN_SECONDS));
@@ -50,15 +47,14 @@ class SilentGatewayIT {
   }
 
   /** With a socket factory of the user's, Debezium runs on its plain path. */
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_resume_when_only_the_readers_connections_are_dropped(String reader) throws Exception {
+  @Test
+  void should_resume_when_only_the_readers_connections_are_dropped() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
         TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
       gatewayPort = gateway.port();
       Map<String, String> settings =
-          database.settings("reader", reader, "driver.socketFactory", Sockets.class.getName());
+          database.settings("driver.socketFactory", Sockets.class.getName());
 
       assertThat(timeToResume(database, settings, gateway, oldRoute))
           .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
@@ -80,10 +76,6 @@ class SilentGatewayIT {
       assertThat(timeToResume(database, settings, gateway, oldRoute, END_OWN_CONNECTION))
           .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
     }
-  }
-
-  private static boolean isDirect(Map<String, String> settings) {
-    return settings.get("reader").equals("direct");
   }
 
   private static List<String> debeziumThreads(Map<String, String> settings) {
@@ -119,7 +111,7 @@ class SilentGatewayIT {
       Duration time = Duration.ofNanos(System.nanoTime() - start);
       assertThat(task.payloads.stream().distinct()).containsExactly(1, 2, 3);
       assertThat(task.count("sessions-opened-total")).isEqualTo(2);
-      assertThat(debeziumThreads(settings)).hasSize(isDirect(settings) ? 0 : 1);
+      assertThat(debeziumThreads(settings)).hasSize(1);
       return time;
     }
   }

@@ -22,7 +22,7 @@ class SlotTest {
   private static final long CONFIRMED = 0x200;
 
   private final Store store = new Store();
-  private final Slot slot = new Slot(store, DecodedOutbox.config(Map.of()));
+  private final Slot slot = new Slot(store, SampleOutbox.config(Map.of()));
 
   @Test
   void should_report_a_gap_when_the_slot_is_beyond_an_offset_of_debezium() throws SQLException {

@@ -90,7 +90,7 @@ class TaskFailuresIT {
 
   @Test
   void should_stream_with_the_credentials_as_given() throws Exception {
-    String user = "odd & rélay " + CdcDatabase.reader;
+    String user = "odd & rélay";
     String password = " a'b\"c&d=%20+\\n $1 ä€ ";
     try (CdcDatabase database = new CdcDatabase()) {
       database.run(
@@ -211,7 +211,7 @@ class TaskFailuresIT {
                   "driver.sslmode", "disable",
                   "retriable.restart.connector.wait.ms", "1"))) {
         assertThat(task.await(1)).containsExactly(1);
-        assertThat(FailingSockets.failures()).isGreaterThan(CdcDatabase.isDirect() ? 1 : 5);
+        assertThat(FailingSockets.failures()).isGreaterThan(5);
       }
     }
   }

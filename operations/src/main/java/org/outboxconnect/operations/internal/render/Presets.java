@@ -20,14 +20,7 @@ import org.outboxconnect.operations.internal.cli.Json;
 public final class Presets {
 
   private static final List<String> POLLING = List.of("no-overrides");
-  private static final List<String> CDC =
-      List.of("low-latency", "high-throughput", "exactly-once", "direct", "no-overrides");
-  private static final List<List<String>> CONFLICTS =
-      List.of(
-          List.of("low-latency", "exactly-once"),
-          List.of("low-latency", "high-throughput"),
-          List.of("no-overrides", "high-throughput"),
-          List.of("direct", "low-latency"));
+  private static final List<String> CDC = List.of("exactly-once", "no-overrides");
 
   private Presets() {}
 
@@ -41,7 +34,7 @@ public final class Presets {
 
   /**
    * Returns the base settings of a relay, with the given variants applied. A variant is a value of
-   * {@code --preset}, such as {@code low-latency}, and changes some of the base settings. The keys
+   * {@code --preset}, such as {@code exactly-once}, and changes some of the base settings. The keys
    * keep the order that they have in the packaged files.
    */
   public static Map<String, String> of(Relay relay, List<String> variants) {
@@ -72,13 +65,9 @@ public final class Presets {
   private static void check(List<String> known, List<String> variants) {
     if (!known.containsAll(variants)) {
       throw CommandException.usage(
-          "--preset %s is unknown for this relay".formatted(variants), "choose from " + known);
-    }
-    for (List<String> pair : CONFLICTS) {
-      if (variants.containsAll(pair)) {
-        throw CommandException.usage(
-            "The presets %s cannot be combined".formatted(pair), "choose one");
-      }
+          "--preset %s is unknown for this relay".formatted(variants),
+          "remove it, or choose from %s. CHANGELOG.md has the keys of each removed preset, which you can pass with --set"
+              .formatted(known));
     }
   }
 

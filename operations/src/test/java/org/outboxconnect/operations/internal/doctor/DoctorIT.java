@@ -7,7 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -15,8 +14,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.Operator;
@@ -185,15 +182,13 @@ class DoctorIT {
     assertThat(ctl.run("doctor", "-o", "json").json().path("error").asText()).contains("password");
   }
 
-  @ParameterizedTest
-  @CsvSource({"debezium, Debezium Streaming", "direct, outbox-cdc"})
-  void should_name_a_setting_that_makes_the_connector_a_synchronous_standby(
-      String reader, String application) throws Exception {
+  @Test
+  void should_name_a_setting_that_makes_the_connector_a_synchronous_standby() throws Exception {
     shop.installSchema();
-    shop.start(shop.connector("outbox-cdc.json").with("reader", reader));
+    shop.start(shop.connector("outbox-cdc.json"));
     shop.await("SELECT flush_lsn IS NOT NULL FROM pg_stat_replication");
     assertThat(shop.texts("SELECT application_name FROM pg_stat_replication"))
-        .containsExactly(application);
+        .containsExactly("Debezium Streaming");
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
     try {
       setSynchronousStandbys("FIRST 1 (standby1, *)");
@@ -208,7 +203,7 @@ class DoctorIT {
 
       shop.rest().stop(shop.name());
       shop.await("SELECT count(*) = 0 FROM pg_stat_replication");
-      setSynchronousStandbys("ANY 1 (\"%s\")".formatted(application.toUpperCase(Locale.ROOT)));
+      setSynchronousStandbys("ANY 1 (\"DEBEZIUM STREAMING\")");
       assertThat(ctl.run("doctor").exits(1).out()).contains("WARNING synchronous-standby");
       assertThat(ctl.run("install", "--dry-run").exits(0).err())
           .contains("synchronous_standby_names", "failover.md");

@@ -99,7 +99,6 @@ class RenderTest {
         "--shards=2",
         "--shards=65",
         "--topic-pattern=shop.",
-        "--preset=low-latency,exactly-once",
         "--relay=polling --slot=a",
         "--set=slot.name=a"
       })
@@ -107,6 +106,13 @@ class RenderTest {
     Ctl.Result result = render(arguments).exits(2);
 
     assertThat(result.text()).hasLineCount(1).contains("[Hint: ").doesNotContain("hunter2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"direct", "low-latency", "high-throughput"})
+  void should_say_what_replaces_a_removed_preset(String preset) {
+    assertThat(render("--preset=" + preset).exits(2).text())
+        .contains(preset, "[Hint: remove it", "CHANGELOG.md", "--set");
   }
 
   private static Ctl.Result render(String arguments) {

@@ -31,7 +31,7 @@ public final class OutboxctlBenchmark implements Benchmark {
     audited = events;
     replayed = Math.min(events, MAX_REPLAYED);
     stack = BenchStack.start(root, progress);
-    history = RetainedOutbox.cdc(root, stack, "outbox-cdc-high-throughput.json", "history");
+    history = RetainedOutbox.cdc(root, stack, "outbox-cdc.json", "history");
     cdc = RetainedOutbox.cdc(root, stack, "outbox-cdc.json", "captured");
     polling = RetainedOutbox.polling(root, stack);
     try {

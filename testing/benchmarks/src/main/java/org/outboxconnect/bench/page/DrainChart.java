@@ -14,7 +14,6 @@ final class DrainChart {
   private static final List<Bar> BARS =
       List.of(
           new Bar("outbox-cdc.json", "ours_drain", OURS),
-          new Bar("Direct reader", "direct_drain", OURS),
           new Bar("Exactly-once", "exactly_once_drain", OURS),
           new Bar("Tuned Debezium", "debezium_drain", OTHER),
           new Bar("Bare loop, no checks", "bare_drain", OTHER));

@@ -5,7 +5,6 @@ import java.util.Locale;
 /** The relays that the pipeline benchmark compares. */
 public enum Contender {
   OURS,
-  DIRECT,
   DEBEZIUM,
   BARE,
   EXACTLY_ONCE,
@@ -22,7 +21,7 @@ public enum Contender {
 
   /** Whether it reads the table after its slot was dropped. */
   boolean survivesLostSlot() {
-    return this == OURS || this == DIRECT || this == EXACTLY_ONCE || this == PLAIN_PATH;
+    return this == OURS || this == EXACTLY_ONCE || this == PLAIN_PATH;
   }
 
   String label() {

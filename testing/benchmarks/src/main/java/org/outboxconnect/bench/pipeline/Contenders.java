@@ -113,7 +113,6 @@ final class Contenders implements AutoCloseable {
   private RelaySide side(Contender contender) {
     return switch (contender) {
       case OURS, BARE, PLAIN_PATH -> ours(contender, "outbox-cdc.json");
-      case DIRECT -> ours(contender, "outbox-cdc-direct.json");
       case EXACTLY_ONCE -> ours(contender, "outbox-cdc-exactly-once.json");
       case ONE_TABLE -> new OneTableSide(root);
       case DEBEZIUM, LIVE_DEBEZIUM ->

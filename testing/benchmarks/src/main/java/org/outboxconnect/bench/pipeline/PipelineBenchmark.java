@@ -40,12 +40,7 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Their rates differ by less than a single drain varies. */
   private static final List<Contender> CLOSE_RIVALS =
-      List.of(
-          Contender.OURS,
-          Contender.DIRECT,
-          Contender.ONE_TABLE,
-          Contender.DEBEZIUM,
-          Contender.EXACTLY_ONCE);
+      List.of(Contender.OURS, Contender.ONE_TABLE, Contender.DEBEZIUM, Contender.EXACTLY_ONCE);
 
   private final Contenders contenders;
   private final int backlog;
@@ -62,7 +57,7 @@ public final class PipelineBenchmark implements Benchmark {
   public enum Scope {
     /** The drains, and latency against the bare loop. */
     ALL,
-    /** The drains against Debezium: through the slot with each reader, and from the table. */
+    /** The drains against Debezium: through the slot, and from the table. */
     BACKLOGS,
     /** The drains against Debezium and with held events. */
     HELD,
@@ -129,11 +124,7 @@ public final class PipelineBenchmark implements Benchmark {
   private List<Contender> contendersOf(Side side) {
     return switch (scope) {
       case ALL -> PipelineLines.contenders(side);
-      case BACKLOGS ->
-          side == Side.OURS
-              ? List.of(Contender.OURS, Contender.DIRECT)
-              : List.of(Contender.DEBEZIUM);
-      case HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
+      case BACKLOGS, HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
       case LIVE -> List.of(side == Side.OURS ? Contender.ONE_TABLE : Contender.DEBEZIUM);
     };
   }
@@ -145,8 +136,7 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    if (scope == Scope.ALL
-        && List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
+    if (scope == Scope.ALL && List.of(Contender.OURS, Contender.BARE).contains(contender)) {
       busyRate(contender, relay, round, values);
       if (round > 0) {
         quietRate(contender, relay, values);

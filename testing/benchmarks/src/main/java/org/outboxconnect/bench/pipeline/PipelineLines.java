@@ -2,7 +2,6 @@ package org.outboxconnect.bench.pipeline;
 
 import static org.outboxconnect.bench.pipeline.Contender.BARE;
 import static org.outboxconnect.bench.pipeline.Contender.DEBEZIUM;
-import static org.outboxconnect.bench.pipeline.Contender.DIRECT;
 import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
 import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.ONE_TABLE;
@@ -47,7 +46,7 @@ final class PipelineLines {
 
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
-    return side == Side.OURS ? List.of(OURS, DIRECT, EXACTLY_ONCE) : List.of(DEBEZIUM, BARE);
+    return side == Side.OURS ? List.of(OURS, EXACTLY_ONCE) : List.of(DEBEZIUM, BARE);
   }
 
   static String cpuKey(Contender contender, String group) {
@@ -64,7 +63,6 @@ final class PipelineLines {
     }
     for (String latency : List.of(P50, P99, QUIET_P50)) {
       lines.add(figure(OURS, latency, "ms"));
-      lines.add(figure(DIRECT, latency, "ms"));
       lines.add(figure(BARE, latency, "ms"));
     }
     for (String group : List.of("coordinator", "task", CpuByGroup.WALSENDER, CpuByGroup.BROKER)) {
@@ -86,12 +84,10 @@ final class PipelineLines {
         faster("drain_vs_tuned_debezium", singleEvents, rivalsSingleEvents).withBar(0.85),
         faster("arrival_vs_tuned_debezium", arrival, rivalsSingleEvents),
         batchedVersusDebezium(),
-        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(0.95),
         faster("table_drain_vs_tuned_debezium", table, rivalsSingleEvents).withBar(1.3),
         faster("large_backlog_throughput", large, drain(OURS)).withBar(0.55),
         faster("large_table_backlog_throughput", largeTable, table).withBar(0.55),
         drain(OURS),
-        drain(DIRECT),
         drain(DEBEZIUM),
         figure(OURS, COMPLETE_DRAIN, RATE),
         singleEvents,
@@ -181,13 +177,6 @@ final class PipelineLines {
   private static List<Line> comparisons() {
     return List.of(
         faster("drain_vs_bare_loop", drain(OURS), drain(BARE)),
-        faster("direct_drain_vs_bare_loop", drain(DIRECT), drain(BARE)).withBar(0.55),
-        Ratio.of(
-                "direct_cpu_vs_tuned_debezium",
-                cpu(DIRECT, CpuByGroup.WORKER),
-                cpu(DEBEZIUM, CpuByGroup.WORKER),
-                Better.LOWER)
-            .withBar(0.75),
         latency("p99_vs_bare_loop", P99),
         latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(2.1),
         Figure.of(Side.OURS, IDLE_CPU, "percent"),

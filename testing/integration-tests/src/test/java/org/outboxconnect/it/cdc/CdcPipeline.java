@@ -64,7 +64,6 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   private final int postgres;
   private final OutboxWriter writer = OutboxWriter.builder().build();
   private final AdminSession watcher = new AdminSession(this);
-  private boolean isDirect = "direct".equals(System.getProperty("cdc.reader"));
   private String home = System.getProperty("cdc.schema", SALES);
   private SharedStack shared;
   private EmbeddedStack stack;
@@ -86,12 +85,6 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     this.postgres = POSTGRES;
     this.builder = settings.apply(defaults());
     this.shares = false;
-  }
-
-  /** Gives the CDC presets the direct reader, as {@code -Dcdc.reader=direct} does everywhere. */
-  public CdcPipeline withDirectReader() {
-    isDirect = true;
-    return this;
   }
 
   /**
@@ -364,11 +357,9 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
 
   /** Another packaged file with the folder of the secrets. */
   public ConnectorFile packagedConnector(String file) {
-    ConnectorFile packaged =
-        ConnectorFile.read(root().resolve("connector-configs").resolve(file))
-            .onOneBroker()
-            .secretsFolder(stack().secretsFolder());
-    return isDirect && file.startsWith("outbox-cdc") ? packaged.with("reader", "direct") : packaged;
+    return ConnectorFile.read(root().resolve("connector-configs").resolve(file))
+        .onOneBroker()
+        .secretsFolder(stack().secretsFolder());
   }
 
   /** Connects the superuser to the database of the shop, in autocommit. */

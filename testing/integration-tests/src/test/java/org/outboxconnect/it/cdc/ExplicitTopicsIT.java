@@ -15,9 +15,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
@@ -35,21 +34,18 @@ class ExplicitTopicsIT {
     PIPELINE.createSlot();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_publish_the_same_records_in_every_mode_and_only_to_listed_topics(String reader)
-      throws Exception {
+  @Test
+  void should_publish_the_same_records_in_every_mode_and_only_to_listed_topics() throws Exception {
     RecordComparison records =
-        new RecordComparison(PIPELINE.stack().broker().bootstrapServers(), reader + "-raw");
+        new RecordComparison(PIPELINE.stack().broker().bootstrapServers(), "listed-raw");
     PIPELINE.create(
         PIPELINE
             .packagedConnector()
-            .with("reader", reader)
             .with("transforms", "guard,headers,outbox,record")
             .with("transforms.record.type", "org.outboxconnect.smt.OutboxRecord")
-            .with("transforms.guard.explicit.topics", reader + "-.*")
+            .with("transforms.guard.explicit.topics", "listed-.*")
             .with("transforms.guard.on.violation", "quarantine")
-            .with("transforms.guard.quarantine.topic", "quarantine-" + reader)
+            .with("transforms.guard.quarantine.topic", "quarantine-listed")
             .with("transforms.headers.cloudevents.source", "/shop")
             .with("key.converter", "org.outboxconnect.connect.OutboxConverter"));
     PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
@@ -61,9 +57,9 @@ class ExplicitTopicsIT {
     PIPELINE.awaitSettled();
     assertThat(PIPELINE.texts("SELECT count(*) FROM outbox")).containsExactly("100");
 
-    assertOwnEventsChangeOnlyTheirTopic(reader);
-    assertOnlyOldImplicitTimestampsAreReplaced(reader);
-    assertOtherDestinationsAreRefused(reader);
+    assertOwnEventsChangeOnlyTheirTopic("listed");
+    assertOnlyOldImplicitTimestampsAreReplaced("listed");
+    assertOtherDestinationsAreRefused("listed");
   }
 
   private static void assertOnlyOldImplicitTimestampsAreReplaced(String prefix)

@@ -58,32 +58,13 @@ class HealingIT {
 
   @Nested
   @Tag("extended")
-  class WithDebezium {
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(15);
-
-    @BeforeAll
-    static void start() {
-
-      PIPELINE.create(quick(PIPELINE).with("reader", "debezium"));
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void should_lose_nothing_and_keep_the_order_beside_a_parked_event(SlotFault fault)
-        throws Exception {
-      requireHealingBesideParkedEvent(PIPELINE, fault, 1);
-    }
-  }
-
-  @Nested
-  @Tag("extended")
-  class WithDirectReader {
+  class WithEveryFault {
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(14);
 
     @BeforeAll
     static void start() {
 
-      PIPELINE.create(quick(PIPELINE).with("reader", "direct"));
+      PIPELINE.create(quick(PIPELINE));
     }
 
     @ParameterizedTest

@@ -53,49 +53,37 @@ class LostSlotSetupsIT {
       }
       // Without the column lists, which lack the added columns.
       PIPELINE.run("ALTER PUBLICATION outbox SET TABLE outbox, second, daily, outbox_heartbeat");
-      PIPELINE.create(connector("debezium"));
+      PIPELINE.create(connector());
       PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
       PIPELINE.run("CALL outbox_adopt('legacy')");
     }
 
-    private static ConnectorFile connector(String reader) {
+    private static ConnectorFile connector() {
       return new Parking(PIPELINE)
           .connector("outbox-cdc.json")
-          .with("reader", reader)
           .with("transforms.outbox.table.fields.additional.placement", "tenant:header,due:header")
           .with("transforms.outbox.table.field.additional.missing", "ignore");
     }
 
     @Test
     void should_deliver_what_streaming_would_when_the_slot_is_lost() throws Exception {
-      loseSlotWithEveryKind("debezium");
-    }
-
-    @Test
-    @Tag("soak")
-    void should_deliver_what_the_direct_reader_would_when_the_slot_is_lost() throws Exception {
-      loseSlotWithEveryKind("direct");
-    }
-
-    private void loseSlotWithEveryKind(String reader) throws Exception {
-      for (String topic : List.of("-kinds", "-invalid")) {
-        PIPELINE.stack().broker().createTopic(reader + topic + ".events", 1);
+      for (String topic : List.of("lost-kinds", "lost-invalid")) {
+        PIPELINE.stack().broker().createTopic(topic + ".events", 1);
       }
-      assertThat(PIPELINE.reconfigure(connector(reader)).running()).isTrue();
-      writeEveryKind(reader + "-kinds");
+      writeEveryKind("lost-kinds");
       PIPELINE.awaitSettled();
       parking.awaitConfirmation();
       PIPELINE.stopConnector();
 
-      writeEveryKind(reader + "-kinds");
+      writeEveryKind("lost-kinds");
       String written = PIPELINE.texts("SELECT clock_timestamp()").get(0);
-      UUID invalid = writeInvalidEvents(reader + "-invalid");
+      UUID invalid = writeInvalidEvents("lost-invalid");
       PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
       requireWaiting(written);
       PIPELINE.rest().resume(CONNECTOR);
 
-      requireSameAsStreamed(reader + "-kinds");
-      requireParked(reader + "-invalid", invalid);
+      requireSameAsStreamed("lost-kinds");
+      requireParked("lost-invalid", invalid);
       PIPELINE.awaitSettled();
       assertThat(PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status")).containsOnly("");
     }

@@ -377,7 +377,6 @@ class OneTableFaultsIT {
 
     Map.of(
             "exactly.once.support=required", "sends again",
-            "reader=direct", "only Debezium's reader",
             "transforms.guard.on.violation=park", "no table in which to store",
             "publication.name=other", "publication [other] does not exist",
             "table.include.list=public.other", "leaves out the outbox [public.outbox]")

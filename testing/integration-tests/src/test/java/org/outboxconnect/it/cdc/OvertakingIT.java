@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.it.failure.WorkerLog;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.testing.RequiredTool;
@@ -168,11 +167,9 @@ class OvertakingIT {
     }
 
     /** Frequent heartbeats make the relay search for missed rows during the writes. */
-    @ParameterizedTest
-    @ValueSource(strings = {"debezium", "direct"})
-    void should_stream_moved_rows_once(String reader) throws Exception {
-      PIPELINE.reconfigure(
-          CdcPipeline.confirmingOften(PIPELINE.packagedConnector()).with("reader", reader));
+    @Test
+    void should_stream_moved_rows_once() throws Exception {
+      PIPELINE.reconfigure(CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
       PIPELINE.awaitStreaming();
 
       requireUndisturbedStream(PIPELINE);

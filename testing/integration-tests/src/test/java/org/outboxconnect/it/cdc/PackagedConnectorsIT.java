@@ -78,8 +78,6 @@ class PackagedConnectorsIT {
     @ParameterizedTest
     @CsvSource({
       "outbox-cdc.json, outbox_write, Balanced",
-      "outbox-cdc-low-latency.json, outbox_write, Fast",
-      "outbox-cdc-high-throughput.json, outbox_write, Many",
       "outbox-cdc.json, outbox_daily_append, Daily",
       "outbox-cdc.json, outbox_write, BesideDaily"
     })

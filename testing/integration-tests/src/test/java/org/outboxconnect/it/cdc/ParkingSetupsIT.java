@@ -18,8 +18,6 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -45,14 +43,13 @@ class ParkingSetupsIT {
       faults = new TopicFaults(PIPELINE);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"debezium", "direct"})
-    void should_park_events_of_every_write_mode(String reader) throws Exception {
-      PIPELINE.create(parking.connector("outbox-cdc.json").with("reader", reader));
+    @Test
+    void should_park_events_of_every_write_mode() throws Exception {
+      PIPELINE.create(parking.connector("outbox-cdc.json"));
       PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
 
       for (String mode : List.of("write", "append")) {
-        parking.requireOrderAroundInvalidEvent(reader + "-" + mode, "outbox_" + mode);
+        parking.requireOrderAroundInvalidEvent("mode-" + mode, "outbox_" + mode);
       }
 
       PIPELINE.awaitSettled();

@@ -39,17 +39,17 @@ class SpillCommandIT {
 
   @Test
   void should_repeat_nothing_when_it_takes_the_slot_of_a_paused_connector() throws Exception {
-    takeSlotOfPausedConnector("direct", "fail");
+    takeSlotOfPausedConnector("fail");
   }
 
   @Test
   @Tag("soak")
-  void should_repeat_nothing_when_it_takes_the_slot_of_the_other_reader() throws Exception {
-    takeSlotOfPausedConnector("debezium", "park");
+  void should_repeat_nothing_when_it_takes_the_slot_of_a_connector_that_parks() throws Exception {
+    takeSlotOfPausedConnector("park");
   }
 
-  private void takeSlotOfPausedConnector(String reader, String policy) throws Exception {
-    start("paused-" + reader, connector(reader, policy));
+  private void takeSlotOfPausedConnector(String policy) throws Exception {
+    start("paused-" + policy, connector(policy));
     List<String> sender = PIPELINE.texts(READER);
     assertThat(outcomes(SpillCommand.run(PIPELINE, 0, ""))).doesNotContain(SpillCommand.DROPPED);
     assertThat(PIPELINE.texts(READER)).isEqualTo(sender);
@@ -109,10 +109,9 @@ class SpillCommandIT {
     }
   }
 
-  private ConnectorFile connector(String reader, String policy) {
+  private ConnectorFile connector(String policy) {
     return parking
         .connector("outbox-cdc.json")
-        .with("reader", reader)
         .with(CdcPipeline.POLICY, policy)
         .with("retriable.restart.connector.wait.ms", "250");
   }

@@ -46,8 +46,7 @@ class TokenLoginsIT {
   private static final String SOCKETS = TOKENS + "&ownSockets=true&socketFactory=" + PLUGIN;
   private static final String QUICK =
       " --set retriable.restart.connector.wait.ms=500 --set heartbeat.interval.ms=500";
-  private static final List<String> RELAYED =
-      List.of("fast", "plain", "direct", "polling", "embedded");
+  private static final List<String> RELAYED = List.of("fast", "plain", "polling", "embedded");
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
@@ -75,7 +74,6 @@ class TokenLoginsIT {
   void should_reconnect_and_lose_nothing_when_tokens_expire() throws Exception {
     installConnector("fast", settings(TOKENS) + QUICK);
     installConnector("plain", settings(SOCKETS) + QUICK);
-    installConnector("direct", settings(SOCKETS) + QUICK + " --set reader=direct");
     installConnector("polling", settings(SOCKETS) + " --relay polling");
     install("embedded", " --relay polling");
     enableNotifications();
@@ -113,10 +111,10 @@ class TokenLoginsIT {
     ConnectorFile connector =
         PIPELINE
             .packagedConnector()
-            .with("reader", "direct")
             .with("database.connection.factory.class", "example.Connections");
 
-    assertThat(PIPELINE.rest().validate(connector).path("error_count").asInt()).isZero();
+    assertThat(PIPELINE.rest().validate(connector).toString())
+        .doesNotContain("do not use database.connection.factory.class");
     assertThat(PIPELINE.rest().validate(connector.without("database.password")).toString())
         .contains("do not use database.connection.factory.class");
   }
@@ -165,15 +163,15 @@ class TokenLoginsIT {
   private void spill() throws Exception {
     // No connector reads the pipeline's own slot, so it would keep the same WAL.
     PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
-    PIPELINE.rest().stop("direct");
-    awaitRow("pg_replication_slots WHERE slot_name = 'direct' AND NOT active");
+    PIPELINE.rest().stop("plain");
+    awaitRow("pg_replication_slots WHERE slot_name = 'plain' AND NOT active");
     write();
     PIPELINE.run("SELECT pg_switch_wal()", "CHECKPOINT");
     awaitRow(
-        "pg_replication_slots WHERE slot_name = 'direct' AND restart_lsn < ALL (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name <> 'direct')");
-    assertThat(outboxctl("spill --yes --output json" + url("direct")))
+        "pg_replication_slots WHERE slot_name = 'plain' AND restart_lsn < ALL (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name <> 'plain')");
+    assertThat(outboxctl("spill --yes --output json" + url("plain")))
         .contains('"' + SpillCommand.DROPPED + '"');
-    PIPELINE.rest().resume("direct");
+    PIPELINE.rest().resume("plain");
   }
 
   private void write() throws SQLException {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 import static org.outboxconnect.it.failure.WorkerLog.TASK_STARTED;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -53,27 +52,6 @@ enum OperatorFault implements Fault {
       rest.put(before);
       log.await(TASK_STARTED, starts + 2);
       return "the task was started anew for each of two configurations";
-    }
-  },
-
-  READER_CHANGED("Reader changed and changed back") {
-    @Override
-    public String strike(Scenario scenario) throws Exception {
-      ConnectRest rest = scenario.pipeline().rest();
-      JsonNode settings = rest.config(CONNECTOR);
-      ConnectorFile before = ConnectorFile.of(CONNECTOR, settings);
-      String other = settings.path("reader").asText().equals("direct") ? "debezium" : "direct";
-      WorkerLog log = new WorkerLog(scenario.pipeline());
-      String message = other.equals("direct") ? "by the direct reader" : "on the fast path";
-      long starts = log.count(message);
-      rest.put(before.with("reader", other));
-      log.await(message, starts + 1);
-      scenario.awaitCommits(MEANWHILE);
-      scenario.awaitArrival();
-      starts = log.count(TASK_STARTED);
-      rest.put(before);
-      log.await(TASK_STARTED, starts + 1);
-      return "events arrived through reader " + other;
     }
   },
 

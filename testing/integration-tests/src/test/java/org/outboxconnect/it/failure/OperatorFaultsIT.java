@@ -29,20 +29,11 @@ class OperatorFaultsIT {
     PIPELINE.create(PIPELINE.quickConnector().with("heartbeat.interval.ms", "500"));
   }
 
-  /**
-   * {@link DirectReaderFaultsIT} reconfigures the connector, and {@link OperatorActionsIT} stops
-   * it. {@link MixedSoak} has those faults too.
-   */
+  /** {@link OperatorActionsIT} stops the connector. {@link MixedSoak} has that fault too. */
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {
-        "STOPPED",
-        "RECONFIGURED",
-        "READER_CHANGED",
-        "TASK_RESTARTED",
-        "TASK_RESTARTED_OFTEN"
-      })
+      names = {"STOPPED", "TASK_RESTARTED", "TASK_RESTARTED_OFTEN"})
   void should_deliver_everything_in_order_when_it_happens(OperatorFault fault) throws Exception {
     strike(fault);
   }

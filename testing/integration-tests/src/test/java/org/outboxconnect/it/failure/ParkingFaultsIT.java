@@ -9,17 +9,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.failure.Parked.Cause;
 import org.outboxconnect.it.failure.Parked.Crash;
 import org.outboxconnect.it.failure.Parked.Phase;
 
-/**
- * Crashes while events are parked or released, with both readers. {@link MixedSoak} has them too.
- */
+/** Crashes while events are parked or released. {@link MixedSoak} has them too. */
 class ParkingFaultsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);
@@ -31,34 +27,31 @@ class ParkingFaultsIT {
 
   @Test
   @Tag("ci")
-  void should_lose_and_reorder_nothing_with_debeziums_reader() throws Exception {
+  void should_lose_and_reorder_nothing_when_postgres_fails() throws Exception {
     run(
-        "few",
-        "debezium",
+        "server",
         new Parked(Cause.DENIED_TOPIC, Crash.FAILOVER, Phase.PARKING),
         new Parked(Cause.UNPREDICTED_REFUSAL, Crash.POSTGRES_KILLED, Phase.RELEASE));
   }
 
   @Test
   @Tag("ci")
-  void should_lose_and_reorder_nothing_with_the_direct_reader() throws Exception {
-    run("few", "direct", new Parked(Cause.PREDICTED_REFUSAL, Crash.WORKER_KILLED, Phase.PARKING));
+  void should_lose_and_reorder_nothing_when_the_worker_is_killed() throws Exception {
+    run("worker", new Parked(Cause.PREDICTED_REFUSAL, Crash.WORKER_KILLED, Phase.PARKING));
   }
 
-  @ParameterizedTest
+  @Test
   @Tag("soak")
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_lose_and_reorder_nothing_after_every_crash(String reader) throws Exception {
+  void should_lose_and_reorder_nothing_after_every_crash() throws Exception {
     List<Fault> faults = new ArrayList<>(Parked.all(PIPELINE.stack().postgres().major()));
     faults.add(1, ServerFault.BROKER_KILLED);
-    run("all", reader, faults.toArray(Fault[]::new));
+    run("all", faults.toArray(Fault[]::new));
   }
 
-  private static void run(String name, String reader, Fault... faults) throws Exception {
-    PIPELINE.reconfigure(
-        Operator.connector(PIPELINE, Operator.DEFAULT_PRESET).with("reader", reader));
+  private static void run(String name, Fault... faults) throws Exception {
+    PIPELINE.reconfigure(Operator.connector(PIPELINE, Operator.DEFAULT_PRESET));
     Plan plan = Plan.of(Plan.seedOr(11), List.of(OutboxMode.values()), faults);
 
-    assertThat(Scenario.run(PIPELINE, name + "-" + reader, plan).rolledBack()).isPositive();
+    assertThat(Scenario.run(PIPELINE, name, plan).rolledBack()).isPositive();
   }
 }

@@ -16,8 +16,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.SpillCommand;
@@ -55,20 +53,19 @@ class SpillFaultsIT {
   @Test
   @Tag("ci")
   void should_lose_and_reorder_nothing_when_postgres_dies_after_a_spill() throws Exception {
-    strike("few", "direct", Plan.of(Plan.seedOr(11), MODES, Spilled.POSTGRES_KILLED_AFTER));
+    strike("few", Plan.of(Plan.seedOr(11), MODES, Spilled.POSTGRES_KILLED_AFTER));
   }
 
-  @ParameterizedTest
+  @Test
   @Tag("soak")
-  @ValueSource(strings = {"debezium", "direct"})
-  void should_lose_and_reorder_nothing_after_every_crash(String reader) throws Exception {
+  void should_lose_and_reorder_nothing_after_every_crash() throws Exception {
     List<Fault> faults = Spilled.all(PIPELINE.stack().postgres().major());
-    strike("all", reader, Plan.shuffled(Plan.seedOr(11), MODES, faults, faults.size()));
+    strike("all", Plan.shuffled(Plan.seedOr(11), MODES, faults, faults.size()));
   }
 
-  private static void strike(String name, String reader, Plan plan) throws Exception {
-    PIPELINE.reconfigure(connector().with("reader", reader));
-    assertThat(Scenario.run(PIPELINE, name + "-" + reader, plan).rolledBack()).isPositive();
+  private static void strike(String name, Plan plan) throws Exception {
+    PIPELINE.reconfigure(connector());
+    assertThat(Scenario.run(PIPELINE, name, plan).rolledBack()).isPositive();
     // Every promotion is reported, with or without a spill.
     boolean promoted = plan.strikes().stream().anyMatch(each -> each.fault() == Spilled.FAILOVER);
     assertThat(PIPELINE.possibleGap()).matches(promoted ? "the server was promoted.*" : "");

@@ -14,9 +14,8 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 
 /**
- * Creates each {@link CdcEvent}, and the change event in Debezium's format if Debezium has not read
- * the row. Such a row comes from the direct reader, which decodes the WAL without Debezium, or from
- * a table.
+ * Creates each {@link CdcEvent}, and the change event in Debezium's format for a row that comes
+ * from a table.
  *
  * <p>The change events contain only the fields that the SMTs read. That is enough for the SMTs to
  * produce the same bytes as from Debezium's own change events.
@@ -115,11 +114,6 @@ public final class ChangeEvents {
     return new Table(schema, name, schema + "." + name, types, topic, envelope);
   }
 
-  /** Creates the change event of an inserted row that was read from the slot. */
-  public SourceRecord insert(Table table, @Nullable Object[] values, Position position) {
-    return row(table, values, streamed(table.schema, table.name, position), position);
-  }
-
   /** Returns the event of a change that the slot has streamed from this outbox. */
   public CdcEvent event(SourceRecord change, String outbox) {
     return new CdcEvent(change, outbox, CdcEvent.Source.SLOT, settings);
@@ -131,8 +125,32 @@ public final class ChangeEvents {
    */
   public CdcEvent storedRow(
       Table table, @Nullable Object[] values, Position previous, CdcEvent.Source from) {
-    Struct source = source(table.schema, table.name, System.currentTimeMillis());
-    return new CdcEvent(row(table, values, source, previous), table.outbox, from, settings);
+    Field after = table.envelope.field("after");
+    List<Field> columns = after.schema().fields();
+    Struct row = new CheckedStruct(after.schema());
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] != null) {
+        row.put(columns.get(i), values[i]);
+      }
+    }
+    long millis = System.currentTimeMillis();
+    Struct source =
+        new CheckedStruct(SOURCE)
+            .put("connector", "postgresql")
+            .put("name", topicPrefix)
+            .put("ts_ms", millis)
+            .put("db", database)
+            .put("schema", table.schema)
+            .put("table", table.name);
+    Struct change =
+        new Struct(table.envelope)
+            .put(after, row)
+            .put("op", "c")
+            .put("source", source)
+            .put("ts_ms", millis);
+    SourceRecord insert =
+        new SourceRecord(partition, previous, table.topic, table.envelope, change);
+    return new CdcEvent(insert, table.outbox, from, settings);
   }
 
   @SuppressWarnings(
@@ -207,40 +225,5 @@ public final class ChangeEvents {
       }
     }
     return copy;
-  }
-
-  private SourceRecord row(
-      Table table, @Nullable Object[] values, Struct source, Position position) {
-    Field after = table.envelope.field("after");
-    List<Field> columns = after.schema().fields();
-    Struct row = new CheckedStruct(after.schema());
-    for (int i = 0; i < values.length; i++) {
-      if (values[i] != null) {
-        row.put(columns.get(i), values[i]);
-      }
-    }
-    Struct change =
-        new Struct(table.envelope)
-            .put(after, row)
-            .put("op", "c")
-            .put("source", source)
-            .put("ts_ms", System.currentTimeMillis());
-    return new SourceRecord(partition, position, table.topic, table.envelope, change);
-  }
-
-  private Struct streamed(String schema, String table, Position position) {
-    Struct source =
-        source(schema, table, position.commitMicros() / 1_000).put("lsn", position.lsn());
-    return position.transactionId() == 0 ? source : source.put("txId", position.transactionId());
-  }
-
-  private Struct source(String schema, String table, long millis) {
-    return new CheckedStruct(SOURCE)
-        .put("connector", "postgresql")
-        .put("name", topicPrefix)
-        .put("ts_ms", millis)
-        .put("db", database)
-        .put("schema", schema)
-        .put("table", table);
   }
 }

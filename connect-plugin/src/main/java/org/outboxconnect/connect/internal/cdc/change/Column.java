@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
  * Describes a table column: whether it is required, and what its default value is. Debezium puts
  * both properties into the column's Connect schema.
  *
- * <p>The relay can get an event from Debezium, from its own decoder of the WAL (the direct reader),
- * or from a query of a table. A converter with schemas enabled writes the Connect schema into each
- * record, including the record's key, and the bytes of the key select the partition. If the schema
- * depended on where the relay got an event, the events of one aggregate could go to different
- * partitions. The schema must therefore be the same for all three sources.
+ * <p>The relay can get an event from Debezium or from a query of a table. A converter with schemas
+ * enabled writes the Connect schema into each record, including the record's key, and the bytes of
+ * the key select the partition. If the schema depended on where the relay got an event, the events
+ * of one aggregate could go to different partitions. The schema must therefore be the same for both
+ * sources.
  *
  * @param defaultSql the SQL expression of the column's default, as PostgreSQL's catalog prints it
  */

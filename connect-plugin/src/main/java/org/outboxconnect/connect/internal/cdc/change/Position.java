@@ -18,9 +18,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
  * entries are created only on demand, because Connect reads the offsets of only a few records. When
  * a position is created from an offset, a missing numeric entry is read as 0.
  *
- * <p>The slot is read either by Debezium or by the direct reader, which decodes the WAL without
- * Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from
- * the other reader's offset.
+ * <p>The offset has Debezium's format with a few more keys.
  *
  * <p>An LSN alone does not identify a change, because several changes of a transaction can share an
  * LSN. A row's LSN is the start of its WAL record, and the rows that a {@code COPY} inserts can
@@ -61,12 +59,9 @@ public final class Position extends AbstractMap<String, Object> {
    * @param previousCommit an LSN up to which the stream is complete. Every transaction that
    *     committed before that LSN was streamed before this transaction.
    */
-  public record Transaction(long id, long commitMicros, long previousCommit) {}
+  private record Transaction(long id, long commitMicros, long previousCommit) {}
 
-  /**
-   * The offset that Debezium has supplied or that Connect has stored. It is empty for a change from
-   * the direct reader.
-   */
+  /** The offset that Debezium has supplied or that Connect has stored. */
   private final Map<String, ?> given;
 
   private final Transaction transaction;
@@ -149,36 +144,22 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Returns the position of the change that follows this position, given the offset that Debezium
-   * has supplied for that change.
+   * Returns the position of the next change, given the offset that Debezium has supplied for it.
+   * Rows that share an LSN are numbered. Streaming always starts at the beginning of a transaction,
+   * so a row gets the same number each time the slot delivers it.
    */
   public Position next(Map<String, ?> offset, Origin reader) {
-    return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
+    Transaction within = transactionOf(offset);
+    long changeLsn = number(offset, LSN);
+    Object changeType = offset.get(TYPE);
+    long earlierRows = lsn == changeLsn && isIn(within) ? rows : 0;
+    long row = INSERT.equals(changeType) ? earlierRows + 1 : earlierRows;
+    return new Position(offset, within, changeLsn, changeType, row, reader);
   }
 
-  /** The position of the stream's next insert. */
-  public Position next(Transaction within, long changeLsn, Origin reader) {
-    return next(Map.of(), within, changeLsn, INSERT, reader);
-  }
-
-  /**
-   * Returns the next position, and numbers the rows that share an LSN. Streaming always starts at
-   * the beginning of a transaction, so a row gets the same number each time the slot delivers it.
-   */
-  private Position next(
-      Map<String, ?> offset,
-      Transaction within,
-      long changeLsn,
-      @Nullable Object changeType,
-      Origin reader) {
-    boolean sharesLsn = lsn == changeLsn && isIn(within);
-    return new Position(
-        offset,
-        within,
-        changeLsn,
-        changeType,
-        (sharesLsn ? rows : 0) + (INSERT.equals(changeType) ? 1 : 0),
-        reader);
+  /** Returns a position that has no transaction, and so covers no change. */
+  public static Position at(long lsn, long micros, Origin reader) {
+    return NONE.next(Map.of(LSN, lsn, "lsn_proc", lsn, TYPE, INSERT, MICROS, micros), reader);
   }
 
   /**
@@ -287,7 +268,7 @@ public final class Position extends AbstractMap<String, Object> {
     return number(this, LAST_HELD + installation);
   }
 
-  /** Whether the offset is that of a logical decoding message, which our readers omit. */
+  /** Whether the offset is that of a logical decoding message, which the connector omits. */
   public boolean isMessage() {
     return "MESSAGE".equals(type);
   }
@@ -343,16 +324,6 @@ public final class Position extends AbstractMap<String, Object> {
 
   private Map<String, Object> toMap() {
     Map<String, Object> offset = new HashMap<>(given);
-    if (given.isEmpty() && type != null) {
-      offset.putAll(
-          Map.of(LSN, lsn, "lsn_proc", lsn, TYPE, type, MICROS, transaction.commitMicros));
-      if (transaction.id != 0) {
-        offset.put(TRANSACTION, transaction.id);
-      }
-      if (rows > 0) {
-        offset.put(DEBEZIUM_ROW, rows);
-      }
-    }
     if (origin != null) {
       offset.putAll(
           Map.of(COMMIT_LSN, commitLsn(), SOURCE, origin.source, SESSION, origin.session));

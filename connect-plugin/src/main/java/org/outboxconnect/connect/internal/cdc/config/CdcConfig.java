@@ -3,7 +3,6 @@ package org.outboxconnect.connect.internal.cdc.config;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -38,12 +37,11 @@ public final class CdcConfig {
   public static final String FAST_PATH = "fast.path.enabled";
   public static final String DEBEZIUM_CONNECTOR =
       "io.debezium.connector.postgresql.PostgresConnector";
-  private static final String READER = "reader";
-  private static final String DIRECT = "direct";
   public static final String STATUS_INTERVAL = "status.update.interval.ms";
   private static final String BATCH_RECORDS = "max.batch.size";
   private static final String BATCH_BYTES = "max.queue.size.in.bytes";
   private static final long MAX_BATCH_BYTES = 16 << 20;
+  private static final int DEBEZIUM_QUEUE_SIZE = 8_192;
   private static final String PORT = "database.port";
   private static final String TOPIC_PREFIX = "topic.prefix";
   private static final Object REQUIRED = ConfigDef.NO_DEFAULT_VALUE;
@@ -113,12 +111,6 @@ public final class CdcConfig {
 
     Group tuning = new Group(database.keys, "Tuning", Importance.LOW);
     tuning.add(
-        READER,
-        ConfigDef.Type.STRING,
-        "debezium",
-        ConfigDef.ValidString.in("debezium", DIRECT),
-        "What decodes the WAL: Debezium's connector, or the [direct reader](../guides/connectors.md#the-direct-reader).");
-    tuning.add(
         HEARTBEAT_INTERVAL,
         ConfigDef.Type.INT,
         5_000,
@@ -154,13 +146,13 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         8,
         Range.atLeast(1),
-        "The maximum number of events in a batch. The fast path and the direct reader raise it to at least 1,024. Without the fast path, a smaller batch waits for `poll.interval.ms`.");
+        "The maximum number of events in a batch. The fast path raises it to at least 1,024. Without the fast path, a smaller batch waits for `poll.interval.ms`.");
     tuning.add(
         BATCH_BYTES,
         ConfigDef.Type.LONG,
         134_217_728L,
         Range.atLeast(0),
-        "Limits the memory of Debezium's queue while Kafka is slow. The fast path and the direct reader use at most 16 MiB.");
+        "Limits the memory of Debezium's queue while Kafka is slow. The fast path uses at most 16 MiB.");
     tuning.add(
         "extended.headers.enabled",
         ConfigDef.Type.BOOLEAN,
@@ -176,7 +168,7 @@ public final class CdcConfig {
   public static ConfigDef oneTableDefinition() {
     ConfigDef keys = new ConfigDef();
     Set<String> omitted = new HashSet<>(SendTimes.addTo(new ConfigDef()).names());
-    omitted.addAll(List.of(READER, ChainProbe.ENABLED_KEY));
+    omitted.add(ChainProbe.ENABLED_KEY);
     definition().configKeys().values().stream()
         .filter(key -> !omitted.contains(key.name))
         .forEach(keys::define);
@@ -222,6 +214,9 @@ public final class CdcConfig {
             settings.put(key, value.toString());
           }
         });
+    // Debezium refuses a queue that is not larger than a batch.
+    long queueSize = Math.max(DEBEZIUM_QUEUE_SIZE, parsed.getInt(BATCH_RECORDS) + 1L);
+    settings.putIfAbsent("max.queue.size", Long.toString(queueSize));
     OwnedSettings.apply(settings);
     return settings;
   }
@@ -294,14 +289,6 @@ public final class CdcConfig {
     return new ConnectorModel(given).isOneTable();
   }
 
-  public boolean isDirect() {
-    return isDirect(given);
-  }
-
-  public static boolean isDirect(Map<String, String> settings) {
-    return String.valueOf(settings.get(READER)).strip().equals(DIRECT);
-  }
-
   /**
    * Returns how often the reader sends a status, in milliseconds.
    *
@@ -315,11 +302,8 @@ public final class CdcConfig {
   /**
    * The maximum number of records in a batch.
    *
-   * <p>This method, {@link #batchBytes} and {@link #idleWait} apply only if the task uses the
-   * direct reader or the fast path. The direct reader ({@code reader=direct}) decodes the WAL
-   * without Debezium. The fast path ({@code fast.path.enabled}) speeds Debezium up by using its
-   * internals. With either of them, the task does not wait for a batch to fill. It hands the batch
-   * to Connect as soon as the replication socket has no more data.
+   * <p>This method, {@link #batchBytes} and {@link #idleWait} apply only on the fast path, which
+   * hands a batch to Connect as soon as the replication socket has no more data.
    */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));

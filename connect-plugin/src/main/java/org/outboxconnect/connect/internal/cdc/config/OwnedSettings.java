@@ -71,12 +71,6 @@ public final class OwnedSettings {
     }
   }
 
-  /** Whether the connector removes or replaces this key, so that the user's value has no effect. */
-  static boolean overrides(String key) {
-    return IGNORED.matcher(key).matches()
-        || OWNED.stream().anyMatch(owned -> owned.key.equals(key));
-  }
-
   static void apply(Map<String, String> settings) {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
@@ -120,24 +114,14 @@ public final class OwnedSettings {
                 "remove it; the publication's column list selects columns"));
       }
     });
-    if (new ConnectorModel(settings).isOneTable()) {
-      problems.addAll(needingFullInstallation(new ConnectorModel(settings)));
-    }
-    return problems;
-  }
-
-  private static List<Problem> needingFullInstallation(ConnectorModel connector) {
-    String remedy = "remove it, or move to the full installation";
-    List<Problem> problems = new ArrayList<>();
-    if (CdcConfig.isDirect(connector.settings())) {
-      problems.add(new Problem("reader", "the one-table setup has only Debezium's reader", remedy));
-    }
-    if (connector.setting("exactly.once.support", "").equalsIgnoreCase("required")) {
+    ConnectorModel connector = new ConnectorModel(settings);
+    if (connector.isOneTable()
+        && connector.setting("exactly.once.support", "").equalsIgnoreCase("required")) {
       problems.add(
           new Problem(
               "exactly.once.support",
               "after a restart, this connector sends again what the slot has not confirmed",
-              remedy));
+              "remove it, or move to the full installation"));
     }
     return problems;
   }

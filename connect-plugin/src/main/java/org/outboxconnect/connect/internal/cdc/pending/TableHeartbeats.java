@@ -41,11 +41,10 @@ final class TableHeartbeats {
     if (passStartMicros == 0) {
       return Optional.empty();
     }
-    Position.Transaction passed = new Position.Transaction(0, passStartMicros, 0);
+    long passed = passStartMicros;
     passStartMicros = 0;
     nextNanos = ticker.nanos() + config.heartbeatInterval().toNanos();
-    return Optional.of(
-        events.heartbeat(Position.NONE.next(passed, slot.endOfWal(), origin(config))));
+    return Optional.of(events.heartbeat(Position.at(slot.endOfWal(), passed, origin(config))));
   }
 
   /** The origin of an offset that is never confirmed to the slot. */

@@ -127,16 +127,14 @@ public final class CdcConnection implements AutoCloseable {
     return JdbcDriver.connect(config.jdbcUrl(), properties);
   }
 
-  /** Returns the {@code wal_sender_timeout} of a connection's role and options, in milliseconds. */
-  public static long senderTimeoutMillis(Connection connection) throws SQLException {
+  /**
+   * Returns the {@code wal_sender_timeout} of the connection's role and options, in milliseconds.
+   */
+  public long senderTimeoutMillis() throws SQLException {
     return Queries.one(
         connection,
         "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
         row -> row.getLong(1));
-  }
-
-  public long senderTimeoutMillis() throws SQLException {
-    return senderTimeoutMillis(connection);
   }
 
   /**

@@ -12,11 +12,6 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
  */
 public final class OneTableDatabase implements AutoCloseable {
 
-  /** Starts reading the slot at the slot's own position. */
-  public interface Reader {
-    ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
-  }
-
   /**
    * The end of the flushed WAL at one time. Times are in microseconds, by the database's clock.
    *
@@ -32,12 +27,12 @@ public final class OneTableDatabase implements AutoCloseable {
       """;
 
   private final CdcConfig config;
-  private final Reader reader;
+  private final PostgresCdcStore.Reader reader;
   private final CdcConnection database;
   private final ServerWatch watch;
 
   /** Connects to the database. */
-  public OneTableDatabase(CdcConfig config, Reader reader) throws SQLException {
+  public OneTableDatabase(CdcConfig config, PostgresCdcStore.Reader reader) throws SQLException {
     this.config = config;
     this.reader = reader;
     this.database = CdcConnection.open(config);

@@ -40,13 +40,9 @@ public final class PostgresCdcStore implements CdcStore {
         WHERE pubname = ? AND to_jsonb(entry) ->> 'rowfilter' LIKE '%aggregate_id%')
       """;
 
-  /**
-   * Starts reading the slot. Depending on the connector's configuration, the slot is read either by
-   * Debezium or by the direct reader, which decodes the WAL without Debezium.
-   */
+  /** Starts reading the slot at its position. */
   public interface Reader {
-    ChangeStream start(CdcConnection database, Catalog catalog, Position.Origin origin)
-        throws SQLException;
+    ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
   }
 
   private final CdcConfig config;
@@ -153,16 +149,13 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public ChangeStream stream(Position.Origin origin) throws SQLException {
-    return reader.start(database, catalog, origin);
+    return reader.start(database, origin);
   }
 
   @Override
   public void onShutdown(Runnable action) {
-    // ServerWatch runs the action when the server shuts down, or when the slot is inactive although
-    // the reader had connected to it. The second argument says whether the reader has connected.
-    // The direct reader has always connected before this method is called. Debezium connects
-    // asynchronously, so it counts as connected only after the slot has been seen active.
-    watch.start(database, () -> config.isDirect() || slot.hasSeenActiveSlot(), action);
+    // Debezium connects asynchronously, so an inactive slot counts only after it was seen active.
+    watch.start(database, slot::hasSeenActiveSlot, action);
   }
 
   @Override

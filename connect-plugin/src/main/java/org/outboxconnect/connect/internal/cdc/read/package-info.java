@@ -1,7 +1,4 @@
-/**
- * The first stage of the CDC relay: it decodes the slot's changes, and selects the events among
- * them.
- */
+/** The first stage of the CDC relay: it selects the events among the slot's changes. */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.read;
 

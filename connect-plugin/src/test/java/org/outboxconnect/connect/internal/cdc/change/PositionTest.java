@@ -43,6 +43,7 @@ class PositionTest {
 
   private static Position next(Position previous, long lsn) {
     return previous.next(
-        new Position.Transaction(7, 1, 0), lsn, new Position.Origin("slot/publication", "id", 0));
+        Map.of("messageType", "INSERT", "lsn", lsn, "txId", 7L, "ts_usec", 1L),
+        new Position.Origin("slot/publication", "id", 0));
   }
 }

@@ -19,8 +19,17 @@ class ContinuityTest {
 
   private static Position change(long transaction, long micros, long previousCommit) {
     return Position.NONE.next(
-        new Position.Transaction(transaction, micros, previousCommit),
-        previousCommit + 1,
+        Map.of(
+            "messageType",
+            "INSERT",
+            "lsn",
+            previousCommit + 1,
+            "lsn_commit",
+            previousCommit,
+            "txId",
+            transaction,
+            "ts_usec",
+            micros),
         new Position.Origin("outbox/outbox", "session", 0));
   }
 

@@ -53,12 +53,8 @@ public record SynchronousStandbys(String setting) {
   private static final String CONNECTED_QUERY =
       "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
 
-  /**
-   * The values of application_name that a CDC connector's replication connection can have. The
-   * first is Debezium's. The second belongs to the direct reader, which decodes the WAL without
-   * Debezium.
-   */
-  private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
+  /** The application_name of a CDC connector's replication connection. */
+  private static final String CONNECTOR = "Debezium Streaming";
 
   /**
    * The value that the setting has on Neon, a managed PostgreSQL service. The value is the name of
@@ -94,7 +90,7 @@ public record SynchronousStandbys(String setting) {
 
   /** Whether the setting matches the application_name of a CDC connector. */
   public boolean matchesConnector() {
-    return READERS.stream().anyMatch(this::matches);
+    return matches(CONNECTOR);
   }
 
   /** Whether replication connections with these names are too few to confirm a commit. */
