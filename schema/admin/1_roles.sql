@@ -399,7 +399,7 @@ BEGIN
         outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
         outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_cdc_precedes_drop, outbox_cdc_discards_of, outbox_cdc_retried,
         outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_writers, outbox_note_spill_check,
-        outbox_cdc_excluded, outbox_cdc_has_backlog, outbox_cdc_may_advance,
+        outbox_cdc_excluded, outbox_cdc_has_backlog, outbox_cdc_held_until, outbox_cdc_may_advance,
         outbox_cdc_bypass, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end,
         outbox_cdc_waiting, outbox_cdc_states, outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault,
         outbox_shard_name, outbox_shard_filter, outbox_is_outbox}'),

@@ -396,6 +396,7 @@ EXECUTE pg_catalog.replace($source$
 -- - holds_topic is true if all events of the topic have to wait for as long as this event is parked. Suppose that event A
 --   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
 --   the task fail. holds_topic is then set for B.
+-- - is_first is true if the aggregate had no held event when this one was stored, so that it cannot be out of order.
 -- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
 --   a malformed logical decoding message that an earlier release has parked, they contain its prefix and content instead.
 --
@@ -423,6 +424,7 @@ CREATE TABLE outbox_held (
   bytes bigint NOT NULL,
   stored_lsn pg_lsn,
   row_position bigint,
+  is_first boolean NOT NULL DEFAULT false,
   PRIMARY KEY (slot_name, place)
 );
 
@@ -434,6 +436,12 @@ CREATE INDEX outbox_held_event ON outbox_held (event_id);
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
 
 CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds_topic AND state = 'parked';
+
+CREATE INDEX outbox_held_followers ON outbox_held (slot_name, place) WHERE NOT is_first;
+
+CREATE INDEX outbox_held_unparked ON outbox_held (slot_name, place) WHERE state <> 'parked';
+
+CREATE INDEX outbox_held_refused ON outbox_held (slot_name, place) WHERE is_refused AND state = 'parked';
 
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
@@ -466,12 +474,14 @@ COMMENT ON COLUMN outbox_held.column_texts IS
 -- - last_place is the last sequence number that was assigned for outbox_held.place.
 -- - operator_changes is incremented when an operator retries or discards events, or corrects them with
 --   outbox_correct_pending. The relay then reads its held events again.
+-- - sorted_places maps the name of each outbox to the last place that outbox_cdc_sort_held has checked.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
   is_served boolean NOT NULL DEFAULT true,
   last_place bigint NOT NULL DEFAULT 0,
-  operator_changes bigint NOT NULL DEFAULT 0
+  operator_changes bigint NOT NULL DEFAULT 0,
+  sorted_places jsonb NOT NULL DEFAULT '{}'
 );
 
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
@@ -533,6 +543,7 @@ EXECUTE pg_catalog.replace($source$
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
 -- - order_basis and doubted_until belong to outbox_check_doubt.
+-- - held_basis and held_until belong to outbox_cdc_held_until.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -546,6 +557,8 @@ CREATE TABLE outbox_baselines (
   taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
   order_basis       text,
   doubted_until     bigint,
+  held_basis        text,
+  held_until        bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
@@ -5343,14 +5356,17 @@ AS $function$
 DECLARE
   small_bytes CONSTANT bigint := 128 * 1024;
   outbox regclass;
+  settled bigint;
 BEGIN
   FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
     CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint));
+    settled := NULL;
     IF outbox_home.outbox_table_bytes(outbox) > small_bytes THEN
-      PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+      settled := outbox_home.outbox_advance_waiting_bookmark(outbox);
     END IF;
     IF pg_relation_size($name$outbox_home.outbox_held$name$) > small_bytes THEN
       PERFORM outbox_home.outbox_advance_held_bookmark(outbox);
+      PERFORM outbox_home.outbox_advance_held_until(slot, outbox, settled);
     END IF;
   END LOOP;
 END
@@ -5420,8 +5436,8 @@ EXECUTE pg_catalog.replace($source$
 -- again. To find such a row, the relay treats the bookmark as expired every 10 minutes (see outbox_bookmark). The scan then
 -- starts at the beginning of the outbox.
 --
--- The function does nothing unless the isolation level is READ COMMITTED.
-CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
+-- The function does nothing unless the isolation level is READ COMMITTED. It returns the settled position, if it has one.
+CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
 AS $function$
@@ -5441,7 +5457,7 @@ BEGIN
   IF current_setting('transaction_isolation') <> 'read committed'
     OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
   THEN
-    RETURN;
+    RETURN NULL;
   END IF;
 
   SELECT * INTO noted FROM outbox_home.outbox_bookmarks
@@ -5450,14 +5466,14 @@ BEGIN
   IF writers = '{}' THEN
     settled := last_position;
   ELSIF writers && string_to_array(split_part(noted.basis, ':', 2), ' ') THEN
-    RETURN;
+    RETURN NULL;
   ELSE
     settled := noted.start;
     PERFORM outbox_home.outbox_set_bookmark(
       'waiting writers'::text, of_outbox, current_basis || ':' || array_to_string(writers, ' '), last_position::numeric, true);
   END IF;
   IF settled IS NULL THEN
-    RETURN;
+    RETURN NULL;
   END IF;
 
   -- Once the bookmark has expired for the relay, this scan also finds a row that someone has marked as unpublished.
@@ -5467,6 +5483,7 @@ BEGIN
   EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position >= $1 ORDER BY position LIMIT 1', outbox)
   INTO first_waiting USING coalesce(resumed, -9223372036854775807);
   PERFORM outbox_home.outbox_set_bookmark('waiting'::text, of_outbox, current_basis, least(first_waiting, settled + 1)::numeric, false);
+  RETURN settled;
 END
 $function$;
 
@@ -5681,9 +5698,10 @@ BEGIN
       $query$SELECT CASE WHEN (
          SELECT position FROM %1$s WHERE published_at IS NULL AND position > $1 - 4 * $2 AND position <= $1 - $2 ORDER BY position DESC LIMIT 1) IS NOT NULL
        THEN (SELECT count(*) >= $2 / $3 FROM (
-         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > $1 - 4 * $2 AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
+         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > greatest($1 - 4 * $2, $4) AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
       served.outbox, coalesce(served.row_filter, 'true'), outbox_home.outbox_waiting_condition(served.outbox))
-    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards;
+    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards,
+      (outbox_home.outbox_stored_held_until(slot, served.outbox)).stored;
     IF has_backlog THEN
       RETURN true;
     END IF;
@@ -6549,9 +6567,8 @@ LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
   SELECT held.place, held.aggregate_hash, coalesce(held.reason, ''), held.attempts
-  FROM outbox_home.outbox_registry AS entry, LATERAL (
-    SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
-  WHERE held.slot_name = slot AND held.is_refused
+  FROM (SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND is_refused AND state = 'parked' OFFSET 0) AS held
+  WHERE held.outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_registry)
   ORDER BY held.place
 $function$;
 
@@ -6650,6 +6667,8 @@ CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes big
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
 AS $function$
   SELECT operator_changes,
          ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'topic_missing'),
@@ -6723,8 +6742,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. That table has the events
 -- that the relay could not send when they arrived.
 --
--- The column "place" is an event's sequence number. The page begins with the first event whose place is greater than the
--- argument "after". is_last is true for the slot's last event.
+-- The column "place" is an event's sequence number. The page begins with the first event that is not parked, and whose
+-- place is greater than the argument "after". is_last is true for the slot's last event.
 --
 -- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
 -- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
@@ -6746,14 +6765,16 @@ SET enable_seqscan = off
 SET enable_sort = off
 SET jit = off
 AS $function$
-  WITH page AS MATERIALIZED (
-    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  WITH start AS MATERIALIZED (
+    SELECT place FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND state <> 'parked' ORDER BY place LIMIT 1),
+  page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place >= (TABLE start) ORDER BY place LIMIT max_rows),
   behind AS MATERIALIZED (
     SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
     LATERAL (
       SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
       ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
-    WHERE oldest.place <= after),
+    WHERE oldest.place < (TABLE start)),
   sized AS (
     SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
     FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
@@ -6767,6 +6788,85 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
   'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns a position up to which no row of an outbox waits for the relay of a slot, so that a new session need not examine
+-- the rows of all held events again. outbox_advance_held_until stores that position.
+--
+-- A row that is loaded with a lower position is found only by the relay's next search of the whole table. The result
+-- therefore lies before all rows unless it saves much work, and none of the oldest rows contradicts it.
+CREATE FUNCTION outbox_cdc_held_until(slot text, outbox regclass) RETURNS bigint
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  min_rows CONSTANT integer := 5000;
+  stored CONSTANT bigint := (outbox_home.outbox_stored_held_until(slot, outbox)).stored;
+  saves_work boolean;
+BEGIN
+  IF stored IS NOT NULL THEN
+    EXECUTE format(
+      $query$SELECT count(*) FILTER (WHERE NOT (%s AND %s)) = $3 FROM (
+         SELECT position, first_position, id, aggregate_id, published_at FROM %s
+         WHERE published_at IS NULL AND position BETWEEN $1 AND $2 ORDER BY position LIMIT $3) AS event$query$,
+      outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox), outbox)
+    INTO saves_work USING outbox_home.outbox_first_waiting(outbox), stored, min_rows;
+  END IF;
+  RETURN CASE WHEN saves_work THEN stored ELSE -9223372036854775808 END;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_until(text, regclass) IS 'Private: a position up to which no row waits for the relay of a slot.';
+
+-- Moves the stored position to just before the first row that waits for a slot, and examines a limited number of rows for
+-- that. "settled" is a position up to which no further row can appear, which a sequence that caches values does not ensure.
+CREATE FUNCTION outbox_advance_held_until(slot text, outbox regclass, settled bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
+AS $function$
+DECLARE
+  max_rows CONSTANT integer := 250000;
+  basis text;
+  stored bigint;
+  reached bigint;
+BEGIN
+  SELECT * INTO basis, stored FROM outbox_home.outbox_stored_held_until(slot, outbox);
+  UPDATE outbox_home.outbox_baselines SET held_until = NULL
+  WHERE slot_name = slot AND outbox_table = outbox AND held_until IS NOT NULL AND stored IS NULL;
+  IF settled IS NULL OR settled <= stored OR outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
+    RETURN;
+  END IF;
+  EXECUTE format(
+    $query$SELECT coalesce((
+       SELECT position - 1 FROM (
+         SELECT position, first_position, id, aggregate_id, published_at, row_number() OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS number
+         FROM %s WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position OFFSET 0) AS event
+       WHERE number = $3 OR %s AND %s ORDER BY position LIMIT 1), $2)$query$,
+    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
+  INTO reached USING coalesce(stored, -9223372036854775807), settled, max_rows;
+  UPDATE outbox_home.outbox_baselines SET held_basis = basis, held_until = reached
+  WHERE slot_name = slot AND outbox_table = outbox AND reached IS DISTINCT FROM stored;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_advance_held_until(text, regclass, bigint) IS 'Private: part of outbox_advance_bookmarks.';
+
+-- Returns the stored position, or NULL if rows may have begun to wait before it. The basis changes when the outbox or
+-- outbox_held is truncated, the sequence is altered, or the shards change.
+CREATE FUNCTION outbox_stored_held_until(slot text, outbox regclass, OUT basis text, OUT stored bigint)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  basis := concat_ws(' ', outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_basis(outbox),
+                     pg_relation_filenode($name$outbox_home.outbox_held$name$));
+  SELECT held_until INTO stored FROM outbox_home.outbox_baselines
+  WHERE slot_name = slot AND outbox_table = outbox AND held_basis = basis AND held_until <= outbox_home.outbox_last_position(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_stored_held_until(text, regclass) IS 'Private: part of outbox_cdc_held_until.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6812,6 +6912,7 @@ BEGIN
     FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
   given AS MATERIALIZED (
     SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
+           row_number() OVER (PARTITION BY event.hash ORDER BY event.ordinality) AS number_in_aggregate,
            (SELECT place FROM outbox_home.outbox_held AS held
             WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
               AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox AND held.row_position = event.position
@@ -6820,17 +6921,19 @@ BEGIN
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
       names text[], types text[], texts text[], position bigint)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
+  known AS MATERIALIZED (SELECT outbox_home.outbox_cdc_held_among(slot, ARRAY(SELECT hash FROM given WHERE number_in_aggregate = 1))),
   moved AS (
     UPDATE outbox_home.outbox_held AS held
-    SET place = given.new_place, lsn = given.lsn, row_position = given.position,
+    SET place = given.new_place, lsn = given.lsn, row_position = given.position, is_first = false,
         stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL)
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes, stored_lsn, row_position)
+    column_names, column_types, column_texts, bytes, stored_lsn, row_position, is_first)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
-         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position,
+         (number_in_aggregate = 1 AND hash NOT IN (TABLE known)) IS TRUE
   FROM given
   WHERE old_place IS NULL
     -- A discard settles its row, so a pending row that the relay has read from the table is another event.
@@ -6917,13 +7020,18 @@ EXECUTE pg_catalog.replace($source$
 --
 -- An event without a row keeps its place between its neighbors. The trigger outbox_order cannot see it, so a transaction
 -- that it has overtaken has not moved. Nothing is sorted while the sequence is at fault, because the slot's order is better.
+--
+-- Only an event that is stored behind another one can spoil the order. The function therefore checks only the aggregates that
+-- have got such an event since its last call.
 CREATE FUNCTION outbox_cdc_sort_held(slot text, session uuid, outbox regclass, baseline bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
 SET jit = off
 AS $function$
 DECLARE
   place_before CONSTANT bigint := outbox_home.outbox_cdc_hold(slot, session, '[]'::jsonb);
+  sorted_place CONSTANT bigint := (SELECT (sorted_places ->> outbox::text)::bigint FROM outbox_home.outbox_held_slots WHERE slot_name = slot);
   moved bigint;
 BEGIN
   PERFORM outbox_home.outbox_served_filter(slot, outbox);
@@ -6931,9 +7039,12 @@ BEGIN
     RETURN;
   END IF;
   EXECUTE format(
-    $query$WITH own AS (
+    $query$WITH changed AS MATERIALIZED (
+       SELECT DISTINCT aggregate_hash AS hash FROM %1$s WHERE slot_name = $1 AND place > $5 AND NOT is_first),
+     own AS (
        SELECT place, aggregate_hash, event_id, row_position, count(*) OVER alike > 1 AND min(row_position) OVER alike <= $3 AS may_change
-       FROM %1$s WHERE slot_name = $1 AND outbox_table = $2 WINDOW alike AS (PARTITION BY aggregate_hash)),
+       FROM changed, LATERAL (SELECT * FROM %1$s WHERE aggregate_hash = hash OFFSET 0) AS held
+       WHERE slot_name = $1 AND outbox_table = $2 WINDOW alike AS (PARTITION BY aggregate_hash)),
      located AS MATERIALIZED (
        SELECT place, aggregate_hash, (
          SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
@@ -6947,9 +7058,10 @@ BEGIN
        FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
      UPDATE %1$s AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = ($1, sorted.place)$query$,
     $name$outbox_home.outbox_held$name$, outbox, outbox_home.outbox_table_condition(slot, outbox))
-  USING slot, outbox, baseline, place_before;
+  USING slot, outbox, baseline, place_before, coalesce(sorted_place, 0);
   GET DIAGNOSTICS moved = ROW_COUNT;
-  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + moved WHERE slot_name = slot;
+  UPDATE outbox_home.outbox_held_slots
+  SET last_place = last_place + moved, sorted_places = sorted_places || jsonb_build_object(outbox::text, last_place + moved) WHERE slot_name = slot;
 END
 $function$;
 
@@ -7678,6 +7790,7 @@ AS $function$
     ('table', 'outbox_adoptions', 'source_table, outbox_table, id, columns, constants, header_columns, backlog, slot_name, publication_name, state, source_schema, source_name, waiting, waiting_columns, order_by, send_updates, send_early, tracking, presumed_sent, has_gap, is_salted, trigger_version'),
     ('function', 'outbox_advance_bookmarks', 'text'),
     ('function', 'outbox_advance_held_bookmark', 'regclass'),
+    ('function', 'outbox_advance_held_until', 'text, regclass, bigint'),
     ('function', 'outbox_advance_waiting_bookmark', 'regclass'),
     ('function', 'outbox_age', 'timestamp with time zone'),
     ('function', 'outbox_allow_binary', 'regclass'),
@@ -7686,7 +7799,7 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
@@ -7704,6 +7817,7 @@ AS $function$
     ('function', 'outbox_cdc_held_changes', 'text, bigint'),
     ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_held_until', 'text, regclass'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
     ('function', 'outbox_cdc_may_advance', 'text'),
@@ -7781,12 +7895,12 @@ AS $function$
     ('function', 'outbox_give_up_slots', 'regclass'),
     ('function', 'outbox_grants', 'regclass'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, stored_lsn, row_position'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, stored_lsn, row_position, is_first'),
     ('function', 'outbox_held_basis', ''),
     ('function', 'outbox_held_condition', 'regclass'),
     ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, table_of'),
     ('function', 'outbox_held_problem', 'regclass'),
-    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, operator_changes'),
+    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, operator_changes, sorted_places'),
     ('function', 'outbox_highest_position', 'regclass'),
     ('function', 'outbox_installed_objects', ''),
     ('function', 'outbox_installed_version', ''),
@@ -7891,6 +8005,7 @@ AS $function$
     ('function', 'outbox_spill_obstacle', 'text'),
     ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
+    ('function', 'outbox_stored_held_until', 'text, regclass'),
     ('function', 'outbox_table_bytes', 'regclass'),
     ('function', 'outbox_table_condition', 'text, regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
@@ -7952,7 +8067,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 41 -- of Outbox Connect
+  SELECT 42 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';

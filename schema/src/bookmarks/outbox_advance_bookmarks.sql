@@ -13,14 +13,17 @@ AS $function$
 DECLARE
   small_bytes CONSTANT bigint := 128 * 1024;
   outbox regclass;
+  settled bigint;
 BEGIN
   FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
     CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_bookmarks', outbox::oid::bigint));
+    settled := NULL;
     IF outbox_home.outbox_table_bytes(outbox) > small_bytes THEN
-      PERFORM outbox_home.outbox_advance_waiting_bookmark(outbox);
+      settled := outbox_home.outbox_advance_waiting_bookmark(outbox);
     END IF;
     IF pg_relation_size($name$outbox_home.outbox_held$name$) > small_bytes THEN
       PERFORM outbox_home.outbox_advance_held_bookmark(outbox);
+      PERFORM outbox_home.outbox_advance_held_until(slot, outbox, settled);
     END IF;
   END LOOP;
 END

@@ -20,8 +20,8 @@
 -- again. To find such a row, the relay treats the bookmark as expired every 10 minutes (see outbox_bookmark). The scan then
 -- starts at the beginning of the outbox.
 --
--- The function does nothing unless the isolation level is READ COMMITTED.
-CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
+-- The function does nothing unless the isolation level is READ COMMITTED. It returns the settled position, if it has one.
+CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
 AS $function$
@@ -41,7 +41,7 @@ BEGIN
   IF current_setting('transaction_isolation') <> 'read committed'
     OR EXISTS (SELECT FROM pg_prepared_xacts WHERE database = current_database()) -- its locks change their holder
   THEN
-    RETURN;
+    RETURN NULL;
   END IF;
 
   SELECT * INTO noted FROM outbox_home.outbox_bookmarks
@@ -50,14 +50,14 @@ BEGIN
   IF writers = '{}' THEN
     settled := last_position;
   ELSIF writers && string_to_array(split_part(noted.basis, ':', 2), ' ') THEN
-    RETURN;
+    RETURN NULL;
   ELSE
     settled := noted.start;
     PERFORM outbox_home.outbox_set_bookmark(
       'waiting writers'::text, of_outbox, current_basis || ':' || array_to_string(writers, ' '), last_position::numeric, true);
   END IF;
   IF settled IS NULL THEN
-    RETURN;
+    RETURN NULL;
   END IF;
 
   -- Once the bookmark has expired for the relay, this scan also finds a row that someone has marked as unpublished.
@@ -67,6 +67,7 @@ BEGIN
   EXECUTE format('SELECT position FROM %s WHERE published_at IS NULL AND position >= $1 ORDER BY position LIMIT 1', outbox)
   INTO first_waiting USING coalesce(resumed, -9223372036854775807);
   PERFORM outbox_home.outbox_set_bookmark('waiting'::text, of_outbox, current_basis, least(first_waiting, settled + 1)::numeric, false);
+  RETURN settled;
 END
 $function$;
 

@@ -14,9 +14,10 @@ BEGIN
       $query$SELECT CASE WHEN (
          SELECT position FROM %1$s WHERE published_at IS NULL AND position > $1 - 4 * $2 AND position <= $1 - $2 ORDER BY position DESC LIMIT 1) IS NOT NULL
        THEN (SELECT count(*) >= $2 / $3 FROM (
-         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > $1 - 4 * $2 AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
+         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > greatest($1 - 4 * $2, $4) AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
       served.outbox, coalesce(served.row_filter, 'true'), outbox_home.outbox_waiting_condition(served.outbox))
-    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards;
+    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards,
+      (outbox_home.outbox_stored_held_until(slot, served.outbox)).stored;
     IF has_backlog THEN
       RETURN true;
     END IF;

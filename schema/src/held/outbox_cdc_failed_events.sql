@@ -9,9 +9,8 @@ LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
   SELECT held.place, held.aggregate_hash, coalesce(held.reason, ''), held.attempts
-  FROM outbox_home.outbox_registry AS entry, LATERAL (
-    SELECT * FROM outbox_home.outbox_held WHERE outbox_table = entry.outbox_table AND state = 'parked' OFFSET 0) AS held
-  WHERE held.slot_name = slot AND held.is_refused
+  FROM (SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND is_refused AND state = 'parked' OFFSET 0) AS held
+  WHERE held.outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_registry)
   ORDER BY held.place
 $function$;
 

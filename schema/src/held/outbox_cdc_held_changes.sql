@@ -16,6 +16,8 @@ CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes big
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
 AS $function$
   SELECT operator_changes,
          ARRAY(SELECT DISTINCT topic FROM outbox_home.outbox_held WHERE slot_name = slot AND state = 'topic_missing'),

@@ -1,8 +1,8 @@
 -- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. That table has the events
 -- that the relay could not send when they arrived.
 --
--- The column "place" is an event's sequence number. The page begins with the first event whose place is greater than the
--- argument "after". is_last is true for the slot's last event.
+-- The column "place" is an event's sequence number. The page begins with the first event that is not parked, and whose
+-- place is greater than the argument "after". is_last is true for the slot's last event.
 --
 -- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
 -- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
@@ -24,14 +24,16 @@ SET enable_seqscan = off
 SET enable_sort = off
 SET jit = off
 AS $function$
-  WITH page AS MATERIALIZED (
-    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after ORDER BY place LIMIT max_rows),
+  WITH start AS MATERIALIZED (
+    SELECT place FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND state <> 'parked' ORDER BY place LIMIT 1),
+  page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place >= (TABLE start) ORDER BY place LIMIT max_rows),
   behind AS MATERIALIZED (
     SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
     LATERAL (
       SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
       ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
-    WHERE oldest.place <= after),
+    WHERE oldest.place < (TABLE start)),
   sized AS (
     SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
     FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))

@@ -40,6 +40,7 @@ BEGIN
     FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
   given AS MATERIALIZED (
     SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
+           row_number() OVER (PARTITION BY event.hash ORDER BY event.ordinality) AS number_in_aggregate,
            (SELECT place FROM outbox_home.outbox_held AS held
             WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
               AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox AND held.row_position = event.position
@@ -48,17 +49,19 @@ BEGIN
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
       names text[], types text[], texts text[], position bigint)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
+  known AS MATERIALIZED (SELECT outbox_home.outbox_cdc_held_among(slot, ARRAY(SELECT hash FROM given WHERE number_in_aggregate = 1))),
   moved AS (
     UPDATE outbox_home.outbox_held AS held
-    SET place = given.new_place, lsn = given.lsn, row_position = given.position,
+    SET place = given.new_place, lsn = given.lsn, row_position = given.position, is_first = false,
         stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL)
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes, stored_lsn, row_position)
+    column_names, column_types, column_texts, bytes, stored_lsn, row_position, is_first)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
-         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position,
+         (number_in_aggregate = 1 AND hash NOT IN (TABLE known)) IS TRUE
   FROM given
   WHERE old_place IS NULL
     -- A discard settles its row, so a pending row that the relay has read from the table is another event.

@@ -20,6 +20,7 @@
 -- - holds_topic is true if all events of the topic have to wait for as long as this event is parked. Suppose that event A
 --   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
 --   the task fail. holds_topic is then set for B.
+-- - is_first is true if the aggregate had no held event when this one was stored, so that it cannot be out of order.
 -- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
 --   a malformed logical decoding message that an earlier release has parked, they contain its prefix and content instead.
 --
@@ -47,6 +48,7 @@ CREATE TABLE outbox_held (
   bytes bigint NOT NULL,
   stored_lsn pg_lsn,
   row_position bigint,
+  is_first boolean NOT NULL DEFAULT false,
   PRIMARY KEY (slot_name, place)
 );
 
@@ -58,6 +60,12 @@ CREATE INDEX outbox_held_event ON outbox_held (event_id);
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
 
 CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds_topic AND state = 'parked';
+
+CREATE INDEX outbox_held_followers ON outbox_held (slot_name, place) WHERE NOT is_first;
+
+CREATE INDEX outbox_held_unparked ON outbox_held (slot_name, place) WHERE state <> 'parked';
+
+CREATE INDEX outbox_held_refused ON outbox_held (slot_name, place) WHERE is_refused AND state = 'parked';
 
 COMMENT ON TABLE outbox_held IS
   'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
@@ -90,12 +98,14 @@ COMMENT ON COLUMN outbox_held.column_texts IS
 -- - last_place is the last sequence number that was assigned for outbox_held.place.
 -- - operator_changes is incremented when an operator retries or discards events, or corrects them with
 --   outbox_correct_pending. The relay then reads its held events again.
+-- - sorted_places maps the name of each outbox to the last place that outbox_cdc_sort_held has checked.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
   is_served boolean NOT NULL DEFAULT true,
   last_place bigint NOT NULL DEFAULT 0,
-  operator_changes bigint NOT NULL DEFAULT 0
+  operator_changes bigint NOT NULL DEFAULT 0,
+  sorted_places jsonb NOT NULL DEFAULT '{}'
 );
 
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';

@@ -8,6 +8,7 @@
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
 -- - order_basis and doubted_until belong to outbox_check_doubt.
+-- - held_basis and held_until belong to outbox_cdc_held_until.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
 CREATE TABLE outbox_baselines (
@@ -21,6 +22,8 @@ CREATE TABLE outbox_baselines (
   taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
   order_basis       text,
   doubted_until     bigint,
+  held_basis        text,
+  held_until        bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 

@@ -110,16 +110,18 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
           long rank = position > baseline.position() ? Long.MAX_VALUE : position;
           rankOfPlace.put(place, rank);
           highestRank.put(row.aggregate(), Math.max(soFar, rank));
-          if (rank < soFar) {
+          if (rank < soFar && store.server.tables().unsorted.contains(row.aggregate())) {
             misplaced.add(row.aggregate());
           }
         });
-    store.server.update(tables ->
-        rankOfPlace.keySet().stream()
-            .filter(place -> misplaced.contains(tables.held.get(place).aggregate()))
-            .sorted(Comparator.comparingLong(rankOfPlace::get))
-            .toList()
-            .forEach(place -> tables.held.put(++tables.lastHeld, tables.held.remove(place))));
+    store.server.update(tables -> {
+      tables.unsorted.clear();
+      rankOfPlace.keySet().stream()
+          .filter(place -> misplaced.contains(tables.held.get(place).aggregate()))
+          .sorted(Comparator.comparingLong(rankOfPlace::get))
+          .toList()
+          .forEach(place -> tables.held.put(++tables.lastHeld, tables.held.remove(place)));
+    });
   }
 
   @Override
@@ -152,6 +154,11 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     } else if (!before.held.get(known.get()).isFromTable() && after.held.containsKey(known.get())) {
       after.held.put(sequence, after.held.remove(known.get()).repeatedAs(row));
     }
+    if (after.held.containsKey(sequence)
+        && after.held.values().stream().filter(held -> held.aggregate() == row.aggregate()).count()
+            > 1) {
+      after.unsorted.add(row.aggregate());
+    }
     if (row.lsn() == 0 && after.held.containsKey(sequence)) {
       after.heldFromTable.put(
           row.id(), new Discard(endOfWal, UUID.fromString(row.id()), row.table()));
@@ -173,11 +180,16 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   @Override
   public List<Row> page(long afterSequence) throws SQLException {
     NavigableMap<Long, HeldRow> rows = rows();
+    long start =
+        rows.tailMap(afterSequence, false).keySet().stream()
+            .filter(sequence -> rows.get(sequence).state() != HeldState.PARKED)
+            .findFirst()
+            .orElse(Long.MAX_VALUE);
     List<Long> waiting =
-        rows.headMap(afterSequence, true).values().stream().map(HeldRow::aggregate).toList();
+        rows.headMap(start, false).values().stream().map(HeldRow::aggregate).toList();
     List<Row> page = new ArrayList<>();
     for (long sequence :
-        rows.tailMap(afterSequence, false).keySet().stream().limit(store.pageRows).toList()) {
+        rows.tailMap(start, true).keySet().stream().limit(store.pageRows).toList()) {
       HeldRow row = rows.get(sequence);
       boolean isFree = row.state() != HeldState.PARKED && !waiting.contains(row.aggregate());
       page.add(

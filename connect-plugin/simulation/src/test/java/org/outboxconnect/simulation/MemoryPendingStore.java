@@ -134,6 +134,18 @@ final class MemoryPendingStore implements PendingStore {
     }
   }
 
+  /** The highest position that the SQL can have stored. */
+  @Override
+  public long heldUntil(OutboxName outbox) throws SQLException {
+    Tables tables = store.using(Table.REGISTRY).tables();
+    return !server.writers().isEmpty() || tables.held.isEmpty()
+        ? Long.MIN_VALUE
+        : tables.outbox.values().stream()
+            .filter(row -> isWaiting(row.event()))
+            .mapToLong(row -> row.position() - 1)
+            .reduce(server.lastPosition, Math::min);
+  }
+
   @Override
   public Writers writers(OutboxName outbox) throws SQLException {
     store.using(Table.REGISTRY);

@@ -123,6 +123,9 @@ final class Tables {
   long lastHeld;
   long operatorChanges;
 
+  /** The aggregates that have got an event behind another one since the last sorting. */
+  final Set<Long> unsorted = new HashSet<>();
+
   Tables copy() {
     Tables copy = new Tables();
     copy.outbox.putAll(outbox);
@@ -139,6 +142,7 @@ final class Tables {
     copy.hasGap = hasGap;
     copy.registeredTimeline = registeredTimeline;
     copy.heldSession = heldSession;
+    copy.unsorted.addAll(unsorted);
     copy.lastHeld = lastHeld;
     copy.operatorChanges = operatorChanges;
     return copy;

@@ -59,12 +59,12 @@ class SchemaMigratorIT {
   }
 
   @Test
-  void should_install_at_most_257_routines_and_24_tables() throws Exception {
+  void should_install_at_most_260_routines_and_24_tables() throws Exception {
     try (TestDatabase database = TestDatabase.withOutbox(19)) {
       assertThat(
               database.texts(
                   "SELECT name FROM outbox_installed_objects() WHERE routine IS NOT NULL"))
-          .hasSizeBetween(1, 257);
+          .hasSizeBetween(1, 260);
       assertThat(database.texts("SELECT tablename FROM pg_tables WHERE schemaname = 'public'"))
           .hasSizeBetween(1, 24);
     }

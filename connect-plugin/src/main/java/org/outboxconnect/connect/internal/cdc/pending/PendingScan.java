@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 
@@ -55,6 +56,9 @@ final class PendingScan {
   /** The position up to which the last query has found all visible rows. */
   private long reached;
 
+  /** The queries start after this position until the first rewind. Null until it has been read. */
+  private @Nullable Long heldUntil;
+
   private boolean mayHavePassedRows;
 
   PendingScan(PendingStore store, OutboxName outbox, long start) {
@@ -71,12 +75,13 @@ final class PendingScan {
    */
   <R extends PendingStore.Found> List<R> next(long until, Known known, Pages<R> pages)
       throws SQLException {
+    heldUntil = heldUntil == null ? store.heldUntil(outbox) : heldUntil;
     listWriters();
     long after = cursor;
     PendingStore.Page<R> page =
         after >= until
             ? new PendingStore.Page<>(List.of(), until)
-            : unknownRows(after, until, known, pages);
+            : unknownRows(Math.max(after, heldUntil), until, known, pages);
     if (mayHaveCommittedBelow(after)) {
       // The page can have a later event of an aggregate that such a writer has written too.
       reached = cursor;
@@ -222,6 +227,7 @@ final class PendingScan {
 
   void rewind() {
     mayHavePassedRows = false;
+    heldUntil = Long.MIN_VALUE;
     cursor = start;
     beyondGap.clear();
   }

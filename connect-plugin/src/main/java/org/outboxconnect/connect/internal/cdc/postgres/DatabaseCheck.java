@@ -70,7 +70,7 @@ public final class DatabaseCheck {
       """;
 
   /** The migration that lets the table take the slot's place. */
-  private static final int OLDEST_SCHEMA = 41;
+  private static final int OLDEST_SCHEMA = 42;
 
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 

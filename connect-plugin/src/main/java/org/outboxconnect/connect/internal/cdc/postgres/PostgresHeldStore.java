@@ -124,7 +124,7 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
 
   @Override
   public void sort(Baseline baseline) throws SQLException {
-    // It reads all held events of the outbox, which can take longer than the usual timeout.
+    // It can read many held events, and so take longer than the usual timeout.
     database.whileDecoding(() ->
         database.query(
             "SELECT %s.outbox_cdc_sort_held(?::text, ?::uuid, ?::regclass, ?)"

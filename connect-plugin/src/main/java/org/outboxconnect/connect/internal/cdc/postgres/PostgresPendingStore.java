@@ -166,6 +166,13 @@ final class PostgresPendingStore implements PendingStore {
   }
 
   @Override
+  public long heldUntil(OutboxName outbox) throws SQLException {
+    String call =
+        "SELECT %s.outbox_cdc_held_until(?::text, ?::regclass)".formatted(outbox.installation());
+    return database.one(call, row -> row.getLong(1), config.slot(), outbox.quotedName());
+  }
+
+  @Override
   public Writers writers(OutboxName outbox) throws SQLException {
     return database.one(
         WRITERS.formatted(outbox.installation()),

@@ -128,6 +128,9 @@ public interface PendingStore {
   /** Whether it is proven that the slot has no event that exists only in the WAL. */
   boolean mayAdvanceSlot() throws SQLException;
 
+  /** Returns a position up to which no row waits, although many can be pending as held events. */
+  long heldUntil(OutboxName outbox) throws SQLException;
+
   Writers writers(OutboxName outbox) throws SQLException;
 
   Snapshot snapshot() throws SQLException;
