@@ -55,11 +55,6 @@ public final class CdcDatabase implements AutoCloseable {
     return server;
   }
 
-  /** A value of database.hostname that names the server twice. */
-  String hostList() {
-    return "%1$s:%2$d,%1$s".formatted(server.host(), server.port());
-  }
-
   Connection connect() throws SQLException {
     return server.dataSource(name).getConnection();
   }

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
 import java.util.Map;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
@@ -91,15 +93,15 @@ class CdcValidationIT {
 
   @Test
   void should_accept_the_settings_of_a_connector_that_had_the_direct_reader() {
-    assertThat(
-            errors(
-                "reader",
-                "direct",
-                "max.batch.size",
-                "20000",
-                "database.hostname",
-                database.hostList()))
-        .isEmpty();
+    assertThat(errors("reader", "direct", "max.batch.size", "20000")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"127.0.0.1:5432,127.0.0.1", "[::1]"})
+  void should_explain_a_host_that_only_the_direct_reader_accepted(String host) {
+    assertThat(errors("database.hostname", host).get("database.hostname")).contains("a DNS name");
+    assertThatThrownBy(() -> new DrivenCdcTask(database.settings("database.hostname", host)))
+        .hasMessageContainingAll("database.hostname", "[Hint: use a DNS name");
   }
 
   @Test

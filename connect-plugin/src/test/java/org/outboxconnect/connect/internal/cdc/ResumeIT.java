@@ -160,7 +160,7 @@ class ResumeIT {
 
   /**
    * The direct reader of 0.9.0 stored these keys, did not see a transaction that has only a
-   * message, and allowed several hosts, and batches that exceed Debezium's queue.
+   * message, and allowed batches that exceed Debezium's queue.
    */
   @ParameterizedTest
   @ValueSource(strings = {"true", "false"})
@@ -186,7 +186,6 @@ class ResumeIT {
     Map<String, String> settings = exactlyOnce();
     settings.putAll(
         Map.of("reader", "direct", "max.batch.size", "20000", "fast.path.enabled", fastPath));
-    settings.put("database.hostname", database.hostList());
 
     try (DrivenCdcTask task = new DrivenCdcTask(settings, offset)) {
       assertThat(task.await(2)).containsExactly(3, 4);

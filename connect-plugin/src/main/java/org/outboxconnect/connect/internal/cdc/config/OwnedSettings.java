@@ -106,6 +106,12 @@ public final class OwnedSettings {
                 "remove it; the guard's on.violation=park or quarantine gets past invalid events"));
       } else if (key.equals("producer.override.acks") && !value.strip().matches("(?i)all|-1")) {
         problems.add(new Problem(key, "a broker failure would lose confirmed events", "remove it"));
+      } else if (key.equals(CdcConfig.HOST) && (value.contains(",") || value.startsWith("["))) {
+        problems.add(
+            new Problem(
+                key,
+                "Debezium accepts neither a list of hosts nor an IPv6 address",
+                "use a DNS name of the primary server"));
       } else if (ALTERS_COLUMNS.matcher(key).matches() && !value.isBlank()) {
         problems.add(
             new Problem(
