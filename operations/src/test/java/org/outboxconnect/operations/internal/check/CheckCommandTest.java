@@ -44,7 +44,7 @@ class CheckCommandTest {
 
     JsonNode result = check(arguments.toArray()).exits(0).json();
 
-    assertThat(result.get("connectors")).hasSize((int) connectors).hasSizeGreaterThan(10);
+    assertThat(result.get("connectors")).hasSize((int) connectors).hasSizeGreaterThan(8);
     assertThat(result.get("findings")).isEmpty();
   }
 

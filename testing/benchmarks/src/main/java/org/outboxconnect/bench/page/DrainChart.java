@@ -25,8 +25,8 @@ final class DrainChart {
     StringBuilder svg =
         new StringBuilder(
             """
-            <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
-            <rect width="700" height="215" fill="#fff"/>
+            <svg xmlns="http://www.w3.org/2000/svg" width="700" height="183" font-family="sans-serif" font-size="14">
+            <rect width="700" height="183" fill="#fff"/>
             <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
             """);
     for (int i = 0; i < BARS.size(); i++) {

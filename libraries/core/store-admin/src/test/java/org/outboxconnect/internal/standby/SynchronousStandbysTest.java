@@ -18,13 +18,13 @@ class SynchronousStandbysTest {
           true  | standby1,*
           true  | 2(standby1,*)
           true  | first 1 (standby1, "debezium STREAMING")
-          true  | ANY 2 ("Outbox-CDC", standby1)
+          true  | ANY 2 ("Debezium Streaming", standby1)
           false | ''
           false | ANY 1 (standby1, standby2)
           false | Debezium, Streaming
           false | "standby*", "a, *"
           false | "a""*"
-          false | "outbox-cdc-2"
+          false | "Debezium Streaming 2"
           """)
   void should_match_names_as_postgresql_does(boolean matches, String setting) {
     assertThat(new SynchronousStandbys(setting).matchesConnector()).isEqualTo(matches);
