@@ -302,11 +302,14 @@ EXECUTE pg_catalog.replace($source$
 -- Lists the rows that were deleted, truncated or marked before the CDC relay had settled them, or that were inserted as
 -- published. The table cannot supply their events, so the relay must not take such a row for delivered when the slot shows it.
 -- position is the row's first one, and lsn is the end of the WAL at its removal.
+--
+-- An entry with a last_position stands for unknown rows up to that position. Its position is the lowest bigint.
 CREATE TABLE outbox_removed (
   outbox_table regclass NOT NULL,
   position     bigint   NOT NULL,
   id           uuid     NOT NULL,
   lsn          pg_lsn   NOT NULL,
+  last_position bigint,
   PRIMARY KEY (outbox_table, position, id)
 );
 
@@ -542,7 +545,7 @@ EXECUTE pg_catalog.replace($source$
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
--- - order_basis and doubted_until belong to outbox_check_doubt.
+-- - order_basis, doubted_until and trusted_until belong to outbox_check_doubt.
 -- - held_basis and held_until belong to outbox_cdc_held_until.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
@@ -559,6 +562,7 @@ CREATE TABLE outbox_baselines (
   doubted_until     bigint,
   held_basis        text,
   held_until        bigint,
+  trusted_until     bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 
@@ -5661,8 +5665,11 @@ CREATE FUNCTION outbox_cdc_bypass(slot text, is_on boolean) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
+  -- A doubt that has just begun ends the bypass at an earlier position.
+  SELECT outbox_home.outbox_check_doubt(slot, outbox) FROM outbox_home.outbox_served_by(slot) WHERE NOT is_on;
   UPDATE outbox_home.outbox_baselines
   SET baseline = CASE WHEN is_on THEN 9223372036854775807 ELSE outbox_home.outbox_highest_position(outbox_table) END,
+      trusted_until = CASE WHEN is_on THEN outbox_home.outbox_last_position(outbox_table) END,
       taken_at = clock_timestamp(), taken_by = pg_current_xact_id()
   WHERE slot_name = slot AND is_on <> (baseline = 9223372036854775807)
     AND outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
@@ -5785,15 +5792,24 @@ COMMENT ON FUNCTION outbox_cdc_may_bypass(text) IS 'Private: whether the tables 
 -- Returns whether rows wait for a slot that were written while the table's order may have been wrong. Whenever the basis of
 -- the order has changed, all rows so far are in doubt, until none of them waits any more. The relay calls this function with
 -- each heartbeat, so a doubt has normally ended long before the answer is needed.
+--
+-- During a bypass, each call notes in trusted_until how far the rows have the right order. A doubt makes that position the
+-- baseline, so that the slot supplies the later rows. It repeats those of them that the table has already supplied.
 CREATE FUNCTION outbox_check_doubt(slot text, outbox regclass) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $function$
 DECLARE
+  checked_at CONSTANT timestamptz := clock_timestamp();
+  last_position CONSTANT bigint := outbox_home.outbox_last_position(outbox);
   basis CONSTANT text := outbox_home.outbox_order_basis(outbox);
   stored outbox_home.outbox_baselines;
   is_in_doubt boolean;
 BEGIN
+  UPDATE outbox_home.outbox_baselines SET baseline = trusted_until, trusted_until = NULL
+  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until IS NOT NULL AND (order_basis <> basis OR last_position < trusted_until);
+  UPDATE outbox_home.outbox_baselines SET trusted_until = last_position, taken_at = checked_at, taken_by = pg_current_xact_id()
+  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until < last_position;
   UPDATE outbox_home.outbox_baselines SET order_basis = basis, doubted_until = outbox_home.outbox_highest_position(outbox)
   WHERE slot_name = slot AND outbox_table = outbox AND order_basis IS DISTINCT FROM basis;
   SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND doubted_until IS NOT NULL;
@@ -5811,7 +5827,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
 
--- Returns a value that changes when an outbox's sequence is altered, the trigger outbox_order is turned off or on, a move fails,
+-- Returns a value that changes when an outbox's sequence is altered, one of its triggers is turned off or on, a move fails,
 -- or a connector that knows moves takes the place of one that does not.
 CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
@@ -5819,7 +5835,8 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT concat_ws(' ',
     pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    (SELECT xmin::text FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order'),
+    (SELECT string_agg(xmin::text, ' ' ORDER BY tgname) FROM pg_trigger
+     WHERE tgrelid = outbox AND (tgname = 'outbox_order' OR starts_with(tgname, 'outbox_removed_by_'))),
     (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
     EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
 $function$;
@@ -5857,6 +5874,10 @@ BEGIN
       'INSERT INTO %s SELECT $1, coalesce(first_position, position), id, $2 FROM %s WHERE published_at IS NULL ON CONFLICT DO NOTHING',
       $name$outbox_home.outbox_removed$name$, outbox)
     USING outbox, outbox_home.outbox_wal_end();
+    -- An older snapshot hides the rows that have committed since, and TRUNCATE removes them too.
+    INSERT INTO outbox_home.outbox_removed
+    SELECT outbox, -9223372036854775808, gen_random_uuid(), outbox_home.outbox_wal_end(), outbox_home.outbox_last_position(outbox)
+    WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable');
     RETURN NULL;
   ELSIF TG_OP = 'INSERT' THEN
     removed := NEW;
@@ -7799,7 +7820,7 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until, trusted_until'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
@@ -7969,7 +7990,7 @@ AS $function$
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
     ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
-    ('table', 'outbox_removed', 'outbox_table, position, id, lsn'),
+    ('table', 'outbox_removed', 'outbox_table, position, id, lsn, last_position'),
     ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
@@ -9128,8 +9149,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
 -- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
--- while its event is held. A row in outbox_removed is "removed". Any other row is "done" if it is published, held or
--- acknowledged, and "gone" if the table does not have it.
+-- while its event is held. A row in outbox_removed is "removed", and so is a missing row that an entry for unknown
+-- rows covers. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does not have it.
 CREATE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9144,12 +9165,15 @@ BEGIN
                    WHEN event.published_at IS NOT NULL AND %5$s THEN 'removed' ELSE 'done' END
        FROM %4$s AS event
        WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1),
-       CASE WHEN %5$s THEN 'removed' ELSE 'gone' END)
+       CASE WHEN %5$s OR given.position <= (
+         SELECT max(last_position) FROM %6$s WHERE outbox_table = $3 AND position = -9223372036854775808
+           AND lsn >= (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = $4)) THEN 'removed' ELSE 'gone' END)
      FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
     outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox,
     format('EXISTS (SELECT FROM %s AS listed WHERE (listed.outbox_table, listed.position, listed.id) = ($3, given.position, given.id) OFFSET 0)',
-           $name$outbox_home.outbox_removed$name$))
-  USING positions, ids, outbox;
+           $name$outbox_home.outbox_removed$name$),
+    $name$outbox_home.outbox_removed$name$)
+  USING positions, ids, outbox, slot;
 END
 $function$;
 
@@ -9590,15 +9614,30 @@ EXECUTE pg_catalog.replace($source$
 -- A sequence that caches values, or that was set back, also gives new rows positions up to the baseline. The slot carries
 -- those in the right order, so the condition excludes them. It needs both the time and the transaction ID for that, because
 -- a writer can supply the former, and an update changes the latter.
+--
+-- The function fails if a doubt about the order has begun during a bypass. The relay then connects again, and
+-- outbox_check_doubt ends the bypass.
 CREATE FUNCTION outbox_table_condition(slot text, outbox regclass) RETURNS text
-LANGUAGE sql STABLE
+LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 SET DateStyle = 'ISO'
 AS $function$
-  SELECT coalesce((
-    SELECT format(
-      '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))', baseline, taken_at, taken_by::xid)
-    FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND baseline < 9223372036854775807), 'true')
+DECLARE
+  stored outbox_home.outbox_baselines;
+BEGIN
+  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
+  IF stored.baseline < 9223372036854775807 THEN
+    RETURN format(
+      '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))',
+      stored.baseline, stored.taken_at, stored.taken_by::xid);
+  ELSIF stored.trusted_until IS NULL THEN
+    RETURN 'true';
+  ELSIF stored.order_basis <> outbox_home.outbox_order_basis(outbox) OR outbox_home.outbox_last_position(outbox) < stored.trusted_until THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The sequence or a trigger of %s has changed, so slot "%s" has to supply its events again.', outbox, slot);
+  END IF;
+  RETURN 'true';
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';

@@ -1,4 +1,5 @@
--- Makes the start of the CDC relay, and its reading of a backlog, independent of the number of held events.
+-- Makes the start of the CDC relay, and its reading of a backlog, independent of the number of held events. It also ends
+-- a bypass of the slot when the table's order comes into doubt.
 --
 -- Run it in one transaction, in the schema of V1. It does not block writers. The relay waits while outbox_held is indexed.
 ALTER TABLE outbox_held_slots ADD COLUMN sorted_places jsonb NOT NULL DEFAULT '{}';
@@ -6,7 +7,8 @@ ALTER TABLE outbox_held ADD COLUMN is_first boolean NOT NULL DEFAULT false;
 CREATE INDEX outbox_held_followers ON outbox_held (slot_name, place) WHERE NOT is_first;
 CREATE INDEX outbox_held_unparked ON outbox_held (slot_name, place) WHERE state <> 'parked';
 CREATE INDEX outbox_held_refused ON outbox_held (slot_name, place) WHERE is_refused AND state = 'parked';
-ALTER TABLE outbox_baselines ADD COLUMN held_basis text, ADD COLUMN held_until bigint;
+ALTER TABLE outbox_baselines ADD COLUMN held_basis text, ADD COLUMN held_until bigint, ADD COLUMN trusted_until bigint;
+ALTER TABLE outbox_removed ADD COLUMN last_position bigint;
 DROP FUNCTION outbox_advance_waiting_bookmark(regclass);
 
 -- scripts/migration writes the lines from here to the next such comment.
@@ -147,6 +149,26 @@ COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lets the tables supply all rows of a slot's outboxes although the slot stays where it is, or ends that. The baselines stay
+-- valid meanwhile, so the slot later passes over what the tables have supplied, and no gap is reported.
+CREATE OR REPLACE FUNCTION outbox_cdc_bypass(slot text, is_on boolean) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  -- A doubt that has just begun ends the bypass at an earlier position.
+  SELECT outbox_home.outbox_check_doubt(slot, outbox) FROM outbox_home.outbox_served_by(slot) WHERE NOT is_on;
+  UPDATE outbox_home.outbox_baselines
+  SET baseline = CASE WHEN is_on THEN 9223372036854775807 ELSE outbox_home.outbox_highest_position(outbox_table) END,
+      trusted_until = CASE WHEN is_on THEN outbox_home.outbox_last_position(outbox_table) END,
+      taken_at = clock_timestamp(), taken_by = pg_current_xact_id()
+  WHERE slot_name = slot AND is_on <> (baseline = 9223372036854775807)
+    AND outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_bypass(text, boolean) IS 'Private: makes the CDC relay read the tables instead of its slot, or return to the slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Returns whether so many rows wait for a slot that reading them from the table is worth a switch. It examines only the
 -- newest positions, and those only if an older one of them is pending, so a call without a backlog is cheap.
 CREATE OR REPLACE FUNCTION outbox_cdc_has_backlog(slot text) RETURNS boolean
@@ -176,6 +198,122 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_has_backlog(text) IS 'Private: whether the CDC relay should read its tables because of a backlog.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns whether rows wait for a slot that were written while the table's order may have been wrong. Whenever the basis of
+-- the order has changed, all rows so far are in doubt, until none of them waits any more. The relay calls this function with
+-- each heartbeat, so a doubt has normally ended long before the answer is needed.
+--
+-- During a bypass, each call notes in trusted_until how far the rows have the right order. A doubt makes that position the
+-- baseline, so that the slot supplies the later rows. It repeats those of them that the table has already supplied.
+CREATE OR REPLACE FUNCTION outbox_check_doubt(slot text, outbox regclass) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $function$
+DECLARE
+  checked_at CONSTANT timestamptz := clock_timestamp();
+  last_position CONSTANT bigint := outbox_home.outbox_last_position(outbox);
+  basis CONSTANT text := outbox_home.outbox_order_basis(outbox);
+  stored outbox_home.outbox_baselines;
+  is_in_doubt boolean;
+BEGIN
+  UPDATE outbox_home.outbox_baselines SET baseline = trusted_until, trusted_until = NULL
+  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until IS NOT NULL AND (order_basis <> basis OR last_position < trusted_until);
+  UPDATE outbox_home.outbox_baselines SET trusted_until = last_position, taken_at = checked_at, taken_by = pg_current_xact_id()
+  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until < last_position;
+  UPDATE outbox_home.outbox_baselines SET order_basis = basis, doubted_until = outbox_home.outbox_highest_position(outbox)
+  WHERE slot_name = slot AND outbox_table = outbox AND order_basis IS DISTINCT FROM basis;
+  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND doubted_until IS NOT NULL;
+  IF NOT FOUND THEN
+    RETURN false;
+  END IF;
+  EXECUTE format(
+    'SELECT (SELECT position FROM %s AS event WHERE published_at IS NULL AND position > $1 AND position <= $2 AND %s AND %s ORDER BY position LIMIT 1) IS NOT NULL',
+    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
+  INTO is_in_doubt USING stored.baseline, stored.doubted_until;
+  UPDATE outbox_home.outbox_baselines SET doubted_until = NULL WHERE slot_name = slot AND outbox_table = outbox AND NOT is_in_doubt;
+  RETURN is_in_doubt;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns a value that changes when an outbox's sequence is altered, one of its triggers is turned off or on, a move fails,
+-- or a connector that knows moves takes the place of one that does not.
+CREATE OR REPLACE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT concat_ws(' ',
+    pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
+    (SELECT string_agg(xmin::text, ' ' ORDER BY tgname) FROM pg_trigger
+     WHERE tgrelid = outbox AND (tgname = 'outbox_order' OR starts_with(tgname, 'outbox_removed_by_'))),
+    (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
+    EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
+$function$;
+
+COMMENT ON FUNCTION outbox_order_basis(regclass) IS 'Private: part of outbox_check_doubt.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
+-- it. Nothing is listed for an outbox without a slot, or while a polling relay also marks its rows. Nor does a
+-- subscription list anything, because it may also receive the publisher's entries.
+--
+-- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
+-- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
+CREATE OR REPLACE FUNCTION outbox_note_removed() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass);
+  removed record;
+BEGIN
+  IF NOT EXISTS (
+    SELECT FROM outbox_home.outbox_registry AS entry
+    WHERE outbox_table = outbox AND relay IN ('cdc', 'unknown')
+      AND EXISTS (SELECT FROM pg_get_replication_slots() AS s WHERE starts_with(s.slot_name, entry.slot_name)
+                  AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database())))
+     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
+  THEN
+    RETURN NULL;
+  ELSIF TG_OP = 'TRUNCATE' THEN
+    EXECUTE format(
+      'INSERT INTO %s SELECT $1, coalesce(first_position, position), id, $2 FROM %s WHERE published_at IS NULL ON CONFLICT DO NOTHING',
+      $name$outbox_home.outbox_removed$name$, outbox)
+    USING outbox, outbox_home.outbox_wal_end();
+    -- An older snapshot hides the rows that have committed since, and TRUNCATE removes them too.
+    INSERT INTO outbox_home.outbox_removed
+    SELECT outbox, -9223372036854775808, gen_random_uuid(), outbox_home.outbox_wal_end(), outbox_home.outbox_last_position(outbox)
+    WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable');
+    RETURN NULL;
+  ELSIF TG_OP = 'INSERT' THEN
+    removed := NEW;
+  ELSE
+    removed := OLD;
+  END IF;
+  INSERT INTO outbox_home.outbox_removed
+  VALUES (outbox, coalesce(removed.first_position, removed.position), removed.id, outbox_home.outbox_wal_end()) ON CONFLICT DO NOTHING;
+  IF random() < 0.001 AND current_setting('transaction_isolation') = 'read committed' THEN
+    DELETE FROM outbox_home.outbox_removed WHERE ctid = ANY (ARRAY(
+      SELECT ctid FROM outbox_home.outbox_removed
+      WHERE ctid = ANY (ARRAY(SELECT ctid FROM outbox_home.outbox_removed WHERE outbox_table = outbox ORDER BY position LIMIT 4000))
+        AND lsn < ALL (
+          SELECT restart_lsn FROM outbox_home.outbox_shards AS shard JOIN pg_replication_slots AS s ON s.slot_name = shard.slot_name
+          WHERE outbox_table = outbox AND restart_lsn IS NOT NULL)
+      FOR UPDATE SKIP LOCKED));
+  END IF;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_note_removed() IS 'Private: lists the rows that somebody else removes before the CDC relay has settled them.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -571,7 +709,7 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until, trusted_until'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
@@ -741,7 +879,7 @@ AS $function$
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
     ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
-    ('table', 'outbox_removed', 'outbox_table, position, id, lsn'),
+    ('table', 'outbox_removed', 'outbox_table, position, id, lsn, last_position'),
     ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
@@ -843,6 +981,78 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
+-- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
+-- while its event is held. A row in outbox_removed is "removed", and so is a missing row that an entry for unknown
+-- rows covers. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does not have it.
+CREATE OR REPLACE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  RETURN QUERY EXECUTE format(
+    $query$SELECT coalesce((
+       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot'
+                   WHEN event.published_at IS NOT NULL AND %5$s THEN 'removed' ELSE 'done' END
+       FROM %4$s AS event
+       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1),
+       CASE WHEN %5$s OR given.position <= (
+         SELECT max(last_position) FROM %6$s WHERE outbox_table = $3 AND position = -9223372036854775808
+           AND lsn >= (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = $4)) THEN 'removed' ELSE 'gone' END)
+     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
+    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox,
+    format('EXISTS (SELECT FROM %s AS listed WHERE (listed.outbox_table, listed.position, listed.id) = ($3, given.position, given.id) OFFSET 0)',
+           $name$outbox_home.outbox_removed$name$),
+    $name$outbox_home.outbox_removed$name$)
+  USING positions, ids, outbox, slot;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_states(text, regclass, bigint[], uuid[]) IS
+  'Private: whether each of the given rows still waits for the CDC relay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns an SQL condition that is true if the relay of a slot reads a row from the table, and false if the slot supplies
+-- it. The row must have the alias "event". The current position decides, so a row that has moved beyond the baseline comes
+-- through the slot, behind the event that has overtaken it.
+--
+-- A sequence that caches values, or that was set back, also gives new rows positions up to the baseline. The slot carries
+-- those in the right order, so the condition excludes them. It needs both the time and the transaction ID for that, because
+-- a writer can supply the former, and an update changes the latter.
+--
+-- The function fails if a doubt about the order has begun during a bypass. The relay then connects again, and
+-- outbox_check_doubt ends the bypass.
+CREATE OR REPLACE FUNCTION outbox_table_condition(slot text, outbox regclass) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+SET DateStyle = 'ISO'
+AS $function$
+DECLARE
+  stored outbox_home.outbox_baselines;
+BEGIN
+  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
+  IF stored.baseline < 9223372036854775807 THEN
+    RETURN format(
+      '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))',
+      stored.baseline, stored.taken_at, stored.taken_by::xid);
+  ELSIF stored.trusted_until IS NULL THEN
+    RETURN 'true';
+  ELSIF stored.order_basis <> outbox_home.outbox_order_basis(outbox) OR outbox_home.outbox_last_position(outbox) < stored.trusted_until THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('The sequence or a trigger of %s has changed, so slot "%s" has to supply its events again.', outbox, slot);
+  END IF;
+  RETURN 'true';
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

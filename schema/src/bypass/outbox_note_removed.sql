@@ -27,6 +27,10 @@ BEGIN
       'INSERT INTO %s SELECT $1, coalesce(first_position, position), id, $2 FROM %s WHERE published_at IS NULL ON CONFLICT DO NOTHING',
       $name$outbox_home.outbox_removed$name$, outbox)
     USING outbox, outbox_home.outbox_wal_end();
+    -- An older snapshot hides the rows that have committed since, and TRUNCATE removes them too.
+    INSERT INTO outbox_home.outbox_removed
+    SELECT outbox, -9223372036854775808, gen_random_uuid(), outbox_home.outbox_wal_end(), outbox_home.outbox_last_position(outbox)
+    WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable');
     RETURN NULL;
   ELSIF TG_OP = 'INSERT' THEN
     removed := NEW;

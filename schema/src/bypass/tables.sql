@@ -1,11 +1,14 @@
 -- Lists the rows that were deleted, truncated or marked before the CDC relay had settled them, or that were inserted as
 -- published. The table cannot supply their events, so the relay must not take such a row for delivered when the slot shows it.
 -- position is the row's first one, and lsn is the end of the WAL at its removal.
+--
+-- An entry with a last_position stands for unknown rows up to that position. Its position is the lowest bigint.
 CREATE TABLE outbox_removed (
   outbox_table regclass NOT NULL,
   position     bigint   NOT NULL,
   id           uuid     NOT NULL,
   lsn          pg_lsn   NOT NULL,
+  last_position bigint,
   PRIMARY KEY (outbox_table, position, id)
 );
 

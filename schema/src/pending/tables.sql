@@ -7,7 +7,7 @@
 --   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
 -- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
 --   transactions, whatever their positions.
--- - order_basis and doubted_until belong to outbox_check_doubt.
+-- - order_basis, doubted_until and trusted_until belong to outbox_check_doubt.
 -- - held_basis and held_until belong to outbox_cdc_held_until.
 --
 -- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
@@ -24,6 +24,7 @@ CREATE TABLE outbox_baselines (
   doubted_until     bigint,
   held_basis        text,
   held_until        bigint,
+  trusted_until     bigint,
   CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
 );
 

@@ -28,6 +28,9 @@ final class CdcSimulation {
   /** One of this many seeds concentrates on outages of the SMTs. */
   private static final int SMT_OUTAGE_SEEDS = 8;
 
+  /** One of this many seeds concentrates on backlogs, with a slot that loses nothing. */
+  static final int DRAIN_SEEDS = 8;
+
   private static final int STEPS_WITH_FAULTS = 1_500;
   private static final int MAX_STEPS_TO_DRAIN = 200_000;
 
@@ -46,6 +49,10 @@ final class CdcSimulation {
   private final int pageRows;
   private final int interleavedPercent;
   private final List<Action> actions = new ArrayList<>();
+
+  /** How often a row is removed directly after the relay has proven that none was. */
+  private int removesAfterProofPercent;
+
   private MemoryStore connection;
   private MemoryServer.Copy backup;
 
@@ -76,7 +83,9 @@ final class CdcSimulation {
     broker.changesKeys = schedule.chance(15);
     server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
-    if (seed % 2 != 0) {
+    if (seed % DRAIN_SEEDS == 2) {
+      addFaultsOfDrain();
+    } else if (seed % 2 != 0) {
       addFaultsOfStream();
     } else if (seed % SMT_OUTAGE_SEEDS == 4) {
       addSmtOutages();
@@ -160,6 +169,17 @@ final class CdcSimulation {
       worker.chain.dropSeenEvents();
       operator.beforeResolving = worker.chain::forget;
     }
+  }
+
+  private void addFaultsOfDrain() {
+    server.backlogRows = schedule.between(1, 3);
+    writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
+    sometimes(schedule.oneOf(List.of(1, 10)), writers::finishCommit);
+    sometimes(schedule.between(1, 2), worker::kill);
+    inSomeSeeds(30, 1, writers::writeOnlyToWal);
+    removesAfterProofPercent = schedule.oneOf(List.of(0, 20, 20));
+    inSomeSeeds(30, 1, this::hinderStream);
+    sometimes(2, faults::freeStream);
   }
 
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */
@@ -291,6 +311,11 @@ final class CdcSimulation {
   /** Between two calls of the task. */
   private void interleave() {
     ledger.checkNothingIsLost();
+    if (removesAfterProofPercent > 0
+        && schedule.steps().getLast().equals("check the proof")
+        && schedule.chance(removesAfterProofPercent)) {
+      writers.writeOnlyToWal();
+    }
     while (schedule.chance(interleavedPercent)) {
       step();
     }
@@ -327,8 +352,21 @@ final class CdcSimulation {
     }
   }
 
+  /** Runs only {@link DelayPhase#runBesideSlowStream}, and then delivers the rest. */
+  List<Integer> runBesideSlowStream() {
+    actions.clear();
+    actions.add(new Action(1, worker::acknowledge));
+    server.backlogRows = 8;
+    List<Integer> returns =
+        new DelayPhase(schedule, server, broker, worker, writers, ledger).runBesideSlowStream();
+    faults.freeStream();
+    drain();
+    return returns;
+  }
+
   private void drain() {
     schedule.note("the faults and the writers stop");
+    removesAfterProofPercent = 0;
     releaseLock();
     repairTopics();
     addOnlyHealthyWork();
@@ -368,6 +406,7 @@ final class CdcSimulation {
         && server.writers().isEmpty()
         && server.isStreamable()
         && server.slotReader() != null
+        && !ledger.awaitsSlot()
         && server.reportedObstacle == null
         && server.tables().baseline != null
         && server.tables().baseline.position() != Baseline.INFINITE

@@ -52,7 +52,11 @@ enum Defect {
   SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS("has overtaken"),
   TAKES_A_BASELINE_BESIDE_OPEN_WRITERS,
   NEVER_BYPASSES_THE_SLOT("does not finish"),
-  RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE("is sent again");
+  RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE("is sent again"),
+  ADVANCES_THE_SLOT_WITHOUT_THE_PROOF("has skipped"),
+  ADVANCES_THE_SLOT_BESIDE_OPEN_WRITERS("has skipped"),
+  ADVANCES_THE_SLOT_TO_A_TARGET_AFTER_THE_PROOF("has skipped"),
+  TAKES_A_REMOVED_ROW_FOR_A_DELIVERED_ONE("has skipped");
 
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
@@ -171,7 +175,7 @@ enum Defect {
           return null;
         }
       }
-      case OVERLOOKS_THE_OPEN_WRITERS -> {
+      case OVERLOOKS_THE_OPEN_WRITERS, ADVANCES_THE_SLOT_BESIDE_OPEN_WRITERS -> {
         if (call.is(PendingStore.class, "writers")) {
           return new PendingStore.Writers(
               ((PendingStore.Writers) call.proceed()).lastPosition(), List.of(), false);
@@ -210,6 +214,28 @@ enum Defect {
       case NEVER_BYPASSES_THE_SLOT -> {
         if (call.is(PendingStore.class, "mayBypassSlot")) {
           return false;
+        }
+      }
+      case ADVANCES_THE_SLOT_WITHOUT_THE_PROOF -> {
+        if (call.is(PendingStore.class, "mayAdvanceSlot")) {
+          return true;
+        }
+      }
+      case ADVANCES_THE_SLOT_TO_A_TARGET_AFTER_THE_PROOF -> {
+        if (call.is(SlotStore.class, "advance")) {
+          MemorySlotStore slot = (MemorySlotStore) call.target();
+          long end = slot.flushedLsn();
+          slot.recordConfirmation(end);
+          arguments[0] = end;
+        }
+      }
+      case TAKES_A_REMOVED_ROW_FOR_A_DELIVERED_ONE -> {
+        if (call.is(PendingStore.class, "states")) {
+          return ((List<PendingStore.RowState>) call.proceed())
+              .stream()
+                  .map(state ->
+                      state == PendingStore.RowState.REMOVED ? PendingStore.RowState.GONE : state)
+                  .toList();
         }
       }
       case NEVER_CREATES_THE_SLOT -> {

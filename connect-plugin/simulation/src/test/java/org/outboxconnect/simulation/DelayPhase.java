@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 
 /**
  * Checks that a fault delays only what it affects. It runs on a relay that has delivered
@@ -79,6 +80,30 @@ final class DelayPhase {
       checkDelays(disruption);
     }
     disruption.end();
+  }
+
+  /**
+   * Lets the stream fall behind and catch up every 20 seconds, and returns the seconds at which the
+   * relay has returned from the table to the slot.
+   */
+  List<Integer> runBesideSlowStream() {
+    warmUp();
+    List<Integer> returns = new ArrayList<>();
+    long start = schedule.nanos();
+    for (int seconds = 0; seconds < 4 * FAULT_SECONDS; seconds = secondsSince(start)) {
+      server.obstacle =
+          seconds % 20 < 10 ? MemoryServer.Obstacle.STALL : MemoryServer.Obstacle.NONE;
+      boolean wasBypassed = isBypassed();
+      round();
+      if (wasBypassed && !isBypassed()) {
+        returns.add(secondsSince(start));
+      }
+    }
+    return returns;
+  }
+
+  private boolean isBypassed() {
+    return server.tables().baseline.position() == Baseline.INFINITE;
   }
 
   /** Leaves a new task without any history, which has delivered to every topic. */

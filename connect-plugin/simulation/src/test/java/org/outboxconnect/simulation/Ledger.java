@@ -36,6 +36,9 @@ final class Ledger {
   /** No query saw these for some time after their commits. */
   private final Set<Event> shownLate = new HashSet<>();
 
+  /** The events without a row that Kafka lacks, each with the LSN at which its commit starts. */
+  private final Map<Event, Long> onlyInWal = new LinkedHashMap<>();
+
   private boolean hadZombie;
   private boolean hasHistoryChanged;
   private int tasks;
@@ -53,6 +56,17 @@ final class Ledger {
       commits.put(change.event(), commit);
       undelivered.put(change.event(), commit.startLsn());
     }
+  }
+
+  void committedOnlyToWal(MemoryServer.Commit commit) {
+    Event event = commit.changes().getFirst().event();
+    everCommitted.put(event.id(), event);
+    onlyInWal.put(event, commit.startLsn());
+  }
+
+  /** Whether an event without a row still has to arrive. A fault of the slot can lose it. */
+  boolean awaitsSlot() {
+    return !server.hadStreamFault && !discarded.containsAll(onlyInWal.keySet());
   }
 
   void shownLate(List<Event> events) {
@@ -119,6 +133,7 @@ final class Ledger {
 
   void delivered(String id) {
     Event event = eventOf(id);
+    onlyInWal.remove(event);
     if (!delivered.add(event)) {
       duplicates++;
       require(
@@ -148,6 +163,15 @@ final class Ledger {
     checkedTables = server.tables();
     if (isExactlyOnce) {
       checkedTables.held.values().forEach(row -> mayRepeat.add(eventOf(row.eventId())));
+    }
+    if (awaitsSlot()) {
+      onlyInWal.forEach((event, lsn) ->
+          require(
+              lsn >= server.slot().confirmedLsn()
+                  || checkedTables.isHeld(event.id())
+                  || discarded.contains(event),
+              "The slot has skipped %s, which has no row",
+              event));
     }
     for (Event event : outstanding()) {
       require(checkedTables.isPending(event), "The row of %s is settled too early", event);

@@ -115,13 +115,18 @@ final class MemoryPendingStore implements PendingStore {
   @Override
   public boolean mayAdvanceSlot() throws SQLException {
     store.using(Table.REGISTRY, Table.SLOTS);
-    return true;
+    store.schedule.note("check the proof");
+    return server.slot() != null
+        && server
+            .visibleRemovedRows()
+            .allMatch(row -> row.commitLsn() < server.slot().confirmedLsn());
   }
 
   @Override
   public void bypassSlot(boolean isOn) throws SQLException {
     Tables.StoredBaseline stored = store.using(Table.REGISTRY, Table.BASELINES).tables().baseline;
     if (stored != null && isOn != (stored.position() == Baseline.INFINITE)) {
+      store.schedule.note(isOn ? "switch to the table" : "switch to the slot");
       long highest =
           server.defect == Defect.RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE
               ? 0
@@ -195,6 +200,9 @@ final class MemoryPendingStore implements PendingStore {
   }
 
   private RowState stateOf(RowKey key) {
+    if (server.visibleRemovedRows().anyMatch(row -> keyOf(row.event()).equals(key))) {
+      return RowState.REMOVED;
+    }
     boolean isMarked = key.position() > 0 && server.tables().marked.get((int) key.position());
     return server
         .visibleRow(key)

@@ -74,6 +74,9 @@ final class MemoryServer {
     /** Whether its rows move without a check, as above {@code READ COMMITTED}. */
     boolean movesAlways;
 
+    /** Whether it deletes its rows again, so that their events exist only in the WAL. */
+    boolean deletesRows;
+
     long id() {
       return id;
     }
@@ -133,7 +136,12 @@ final class MemoryServer {
               && (movesAlways || events.stream().anyMatch(this::isOvertaken));
       for (Event event : events) {
         long position = moves ? ++lastPosition : event.number();
-        after.outbox.put(event.rowId(), new Tables.OutboxRow(event, position, start));
+        Tables.OutboxRow row = new Tables.OutboxRow(event, position, start);
+        if (deletesRows) {
+          after.removed.add(row);
+        } else {
+          after.outbox.put(event.rowId(), row);
+        }
       }
       Commit commit = new Commit(id, micros(), start, endOfWal, changes, after);
       commits.add(commit);
@@ -374,6 +382,11 @@ final class MemoryServer {
         .filter(row -> !invisible.containsKey(row.commitLsn()))
         .map(Tables.OutboxRow::event)
         .filter(event -> event.number() == key.position());
+  }
+
+  /** The rows of {@code outbox_removed} that queries see. */
+  Stream<Tables.OutboxRow> visibleRemovedRows() {
+    return tables().removed.stream().filter(row -> !invisible.containsKey(row.commitLsn()));
   }
 
   void checkpoint() {

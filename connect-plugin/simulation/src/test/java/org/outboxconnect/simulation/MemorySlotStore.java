@@ -3,6 +3,7 @@ package org.outboxconnect.simulation;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.simulation.TableLocks.Table;
@@ -68,7 +69,10 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
   @Override
   public void advance(long lsn) throws SQLException {
     idlePosition();
-    store.schedule.note("the relay advances the slot to " + lsn);
+    Tables.StoredBaseline baseline = store.server.tables().baseline;
+    boolean isDrain = baseline != null && baseline.position() == Baseline.INFINITE;
+    store.schedule.note(
+        "the relay advances the slot " + (isDrain ? "past a backlog to " : "to ") + lsn);
     store.server.confirm(lsn);
   }
 

@@ -1,8 +1,10 @@
 package org.outboxconnect.simulation;
 
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -96,6 +98,9 @@ final class Tables {
   /** The rows of {@code outbox_unsettled}, each with the transaction that was not visible, or 0. */
   final Map<RowKey, Long> unsettled = new LinkedHashMap<>();
 
+  /** The rows of {@code outbox_removed}. */
+  final List<OutboxRow> removed = new ArrayList<>();
+
   /** Null while it is infinite. */
   StoredBaseline baseline;
 
@@ -131,6 +136,7 @@ final class Tables {
     copy.outbox.putAll(outbox);
     copy.marked.or(marked);
     copy.unsettled.putAll(unsettled);
+    copy.removed.addAll(removed);
     copy.baseline = baseline;
     copy.publicationVersion = publicationVersion;
     copy.isPublished = isPublished;

@@ -117,6 +117,30 @@ final class Writers {
     schedule.note("load " + event);
   }
 
+  /** Inserts and deletes a row in one transaction. Such an event has no promise of order. */
+  void writeOnlyToWal() {
+    int number = nextNumber();
+    Event event =
+        new Event(number, "order", "direct" + number, Event.Mode.TRANSIENT, Event.Payload.VALID);
+    MemoryServer.Transaction transaction = server.begin();
+    transaction.deletesRows = true;
+    transaction.write(event);
+    Open writer = new Open(transaction, server.starts(), true, new ArrayList<>(List.of(event)));
+    MemoryServer.Commit commit = transaction.commit();
+    ledger.committedOnlyToWal(commit);
+    showNowOrLater(writer, commit);
+    schedule.note("insert and delete " + event + " at " + commit.startLsn());
+  }
+
+  private void showNowOrLater(Open writer, MemoryServer.Commit commit) {
+    if (schedule.chance(invisiblePercent)) {
+      committing.add(writer);
+      ledger.shownLate(writer.events);
+      server.invisible.put(commit.startLsn(), writer.transaction);
+      server.locking.add(writer.transaction);
+    }
+  }
+
   /** Makes a commit visible, which releases its aggregates, or releases its lock on the table. */
   void finishCommit() {
     committing.removeIf(writer -> writer.serverStarts != server.starts());
@@ -179,12 +203,7 @@ final class Writers {
     if (schedule.chance(90)) {
       MemoryServer.Commit commit = writer.transaction.commit();
       ledger.committed(commit);
-      if (schedule.chance(invisiblePercent)) {
-        committing.add(writer);
-        ledger.shownLate(writer.events);
-        server.invisible.put(commit.startLsn(), writer.transaction);
-        server.locking.add(writer.transaction);
-      }
+      showNowOrLater(writer, commit);
       schedule.note(
           "commit "
               + commit.changes().stream().map(change -> change.event().number()).toList()

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The target is read before the session lists the open writers.
  *   <li>Those writers end, and Kafka acknowledges a pass over the tables that follows them.
- *   <li>The database proves that nobody else has removed a row.
+ *   <li>The database proves that nobody else has removed a row, and that the order is not in doubt.
  *   <li>The slot advances. The baselines stay infinite until the stream has caught up.
  * </ol>
  */
@@ -25,6 +25,7 @@ record Drain(CdcStore store, String installation, long targetLsn) {
     try {
       if (store.slot().standbyBehind(installation, targetLsn).isEmpty()
           && store.pendingRows().mayAdvanceSlot()
+          && store.pendingRows().mayBypassSlot()
           && store.slot().idlePosition() < targetLsn) {
         store.slot().recordConfirmation(targetLsn);
         store.slot().advance(targetLsn);

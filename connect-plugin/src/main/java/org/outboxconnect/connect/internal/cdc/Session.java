@@ -140,8 +140,10 @@ final class Session extends StreamingSession {
         && bypass.begin(obstacle.get())
         && progress.obstacle.mustRest()) {
       state = State.RESTING;
-    } else if (state == State.STREAMING && obstacle.isEmpty() && bypass.isWorthDraining()) {
-      bypass.beginDrain();
+    } else if (state == State.STREAMING
+        && obstacle.isEmpty()
+        && bypass.isWorthDraining()
+        && bypass.beginDrain()) {
       state = State.DRAINING;
       progress.drainNanos = startNanos;
       drain =

@@ -5,7 +5,16 @@ import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,8 +29,13 @@ import org.outboxconnect.stack.process.Wait;
 class DrainIT {
 
   private static final int BACKLOG = 20_500;
+  private static final int SHARDED_BACKLOG = 50_000;
   private static final String INSERT =
       "INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'order', 'b', 'E', '0');";
+
+  private static final String WRITE = "SELECT outbox_write('order', '%s', 'E', to_jsonb(%d))";
+  private static final String WRITE_BACKLOG =
+      "SELECT count(outbox_write('order', 'a' || n %% 16, 'E', to_jsonb(n))) FROM generate_series(%d, %d) AS n";
 
   @AutoClose private CdcDatabase database;
 
@@ -37,13 +51,15 @@ class DrainIT {
     String end = database.texts("SELECT pg_current_wal_flush_lsn()").get(0);
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       task.confirms = false;
+      task.pollUntil(() -> !task.payloads.isEmpty());
+      assertThat(database.status("problem")).as("during the drain").isNull();
       task.pollUntil(() ->
           database.has(
               "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'"
                   .formatted(end)));
       assertThat(fromTable(task)).isEqualTo(BACKLOG);
 
-      task.pollUntil(() -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18"));
+      task.pollUntil(this::hasReturnedToSlot);
       database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
 
       assertThat(task.await(BACKLOG + 1)).isEqualTo(range(1, BACKLOG + 1));
@@ -59,11 +75,14 @@ class DrainIT {
         "outbox|UPDATE outbox SET published_at = now()",
         "outbox|SET CONSTRAINTS ALL IMMEDIATE; TRUNCATE outbox",
         "outbox|SET LOCAL session_replication_role = replica; DELETE FROM outbox",
+        "outbox|SET CONSTRAINTS ALL IMMEDIATE; ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete; DELETE FROM outbox",
+        "outbox|SET CONSTRAINTS ALL IMMEDIATE; ALTER TABLE outbox DISABLE TRIGGER outbox_order",
+        "outbox|ALTER SEQUENCE outbox_position_seq CACHE 100",
         "other|SELECT"
       })
-  void should_stream_a_backlog_beside_an_event_that_only_the_slot_supplies(String removal)
+  void should_stream_a_backlog_if_the_table_can_lack_an_event_or_the_order(String change)
       throws Exception {
-    String[] tableAndStatement = removal.split("\\|", 2);
+    String[] tableAndStatement = change.split("\\|", 2);
     if (tableAndStatement[0].equals("other")) {
       database.run(
           "SELECT outbox_create('public', 'other', 'another_slot', 'another')",
@@ -92,6 +111,159 @@ class DrainIT {
         assertThat(fromTable(task)).isEqualTo(BACKLOG);
       }
     }
+  }
+
+  @Test
+  void should_not_skip_a_truncated_row_that_an_old_snapshot_hides() throws Exception {
+    database.write("outbox_write", 1, BACKLOG);
+    try (Connection old = database.connect();
+        DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.pollUntil(() -> !task.payloads.isEmpty());
+      CdcDatabase.run(old, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
+      database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
+      CdcDatabase.run(old, "TRUNCATE outbox", "COMMIT");
+
+      task.pollUntil(() -> task.payloads.contains(BACKLOG + 1));
+
+      assertThat(fromTable(task)).isPositive();
+      assertThat(task.payloads.stream().distinct().toList()).isEqualTo(range(1, BACKLOG + 1));
+    }
+  }
+
+  /** No heartbeat comes in time to notice the change. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE outbox DISABLE TRIGGER outbox_order",
+        "ALTER SEQUENCE outbox_position_seq CACHE 100",
+        "SELECT setval('outbox_position_seq', 15000)"
+      })
+  void should_take_the_order_from_the_slot_if_a_doubt_begins_during_the_drain(String change)
+      throws Exception {
+    database.write("outbox_write", 1, BACKLOG);
+    try (Connection slow = database.connect();
+        DrivenCdcTask task =
+            new DrivenCdcTask(database.settings("heartbeat.interval.ms", "30000"))) {
+      task.pollUntil(() -> !task.payloads.isEmpty());
+      database.run(change);
+      CdcDatabase.run(slow, "BEGIN", WRITE.formatted("a0", BACKLOG + 2));
+      database.run(WRITE.formatted("a0", BACKLOG + 1));
+      CdcDatabase.run(slow, "COMMIT");
+
+      task.pollUntil(() -> new HashSet<>(task.payloads).size() == BACKLOG + 2);
+
+      assertThat(task.payloads.stream().distinct().toList()).endsWith(BACKLOG + 1, BACKLOG + 2);
+      assertThat(fromTable(task)).isGreaterThanOrEqualTo(BACKLOG);
+    }
+  }
+
+  /** The simulation also kills the task between any two calls of a switch or an advance. */
+  @Test
+  void should_lose_and_reorder_nothing_if_a_shard_is_killed_in_each_phase_beside_writers()
+      throws Exception {
+    database.run("SELECT outbox_give_up_slots('outbox')");
+    database.dropSlots();
+    database.run(
+        "SELECT outbox_create('public', 'outbox', shards => 2)",
+        "CREATE TABLE commits (number serial, payload integer)");
+    database.install("SET outbox.shards = 2");
+    List<Map<String, String>> shards =
+        Stream.of("outbox_2_0", "outbox_2_1")
+            .map(shard -> parking("slot.name", shard, "publication.name", shard))
+            .toList();
+    for (Map<String, String> shard : shards) {
+      runAndKill(shard, task -> task.heartbeats > 0);
+    }
+    database.run(
+        "SELECT outbox_write('order', 'parked' || n % 8, 'E', to_jsonb(repeat('x', CASE WHEN n <= 8 THEN 5000 ELSE 1 END))) FROM generate_series(1, 16) AS n",
+        WRITE_BACKLOG.formatted(1, SHARDED_BACKLOG));
+    String end = database.texts("SELECT pg_current_wal_flush_lsn()").get(0);
+    AtomicInteger last = new AtomicInteger(SHARDED_BACKLOG);
+    AtomicBoolean isWriting = new AtomicBoolean(true);
+    List<Integer> delivered = new ArrayList<>();
+
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      List<Future<?>> writers =
+          Stream.<Future<?>>generate(() -> threads.submit(() -> write(last, isWriting)))
+              .limit(2)
+              .toList();
+      try {
+        for (Map<String, String> shard : shards) {
+          String ofShard = " AND slot_name = '%s'".formatted(shard.get("slot.name"));
+          String switched = "SELECT 1 FROM outbox_baselines WHERE baseline > 1e18" + ofShard;
+          String advanced =
+              "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'".formatted(end)
+                  + ofShard;
+          delivered.addAll(runAndKill(shard, task -> database.has(switched)));
+          delivered.addAll(runAndKill(shard, task -> fromTable(task) > 3_000));
+          assertThat(database.has(advanced)).isFalse();
+          delivered.addAll(runAndKill(shard, task -> database.has(advanced)));
+          delivered.addAll(runAndKill(shard, task -> !database.has(switched)));
+        }
+      } finally {
+        isWriting.set(false);
+      }
+      for (Future<?> writer : writers) {
+        writer.get();
+      }
+    }
+    for (Map<String, String> shard : shards) {
+      try (DrivenCdcTask task = new DrivenCdcTask(shard)) {
+        task.pollUntil(() ->
+            database.has(
+                "SELECT 1 FROM outbox_cdc_waiting('%s', 'outbox', 0, 1000000, '{}', 1000000) WHERE positions = '{}'"
+                    .formatted(shard.get("slot.name"))));
+        delivered.addAll(task.payloads);
+      }
+    }
+
+    List<Integer> first = delivered.stream().distinct().toList();
+    assertThat(first.stream().sorted()).isEqualTo(range(1, last.get()));
+    for (int aggregate : range(0, 15)) {
+      assertThat(first.stream().filter(n -> n <= SHARDED_BACKLOG && n % 16 == aggregate))
+          .isSorted();
+    }
+    assertThat(first.stream().filter(n -> n > SHARDED_BACKLOG).map(String::valueOf))
+        .isNotEmpty()
+        .isEqualTo(database.texts("SELECT payload FROM commits ORDER BY number"));
+    assertThat(database.texts("SELECT count(*) FROM outbox_held")).containsExactly("16");
+  }
+
+  /** Appends before it takes the aggregate's lock, so that the other writer can overtake it. */
+  private Void write(AtomicInteger last, AtomicBoolean isWriting) throws SQLException {
+    try (Connection connection = database.connect()) {
+      while (isWriting.get()) {
+        int payload = last.incrementAndGet();
+        CdcDatabase.run(
+            connection,
+            "BEGIN",
+            WRITE.formatted("live", payload),
+            "SELECT pg_sleep(random() / 50)",
+            "LOCK TABLE commits",
+            "INSERT INTO commits (payload) VALUES (%d)".formatted(payload),
+            "COMMIT");
+      }
+    }
+    return null;
+  }
+
+  private interface Condition {
+    boolean holds(DrivenCdcTask task) throws SQLException;
+  }
+
+  /** The task confirms nothing, so only a drain moves its slot. It also loses its connections. */
+  private List<Integer> runAndKill(Map<String, String> settings, Condition until) throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
+      task.confirms = false;
+      task.pollUntil(() -> until.holds(task));
+      database.run(
+          "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'relay' AND datname = current_database()");
+      return task.payloads;
+    }
+  }
+
+  private boolean hasReturnedToSlot() throws SQLException {
+    return database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18");
   }
 
   @Test
@@ -137,7 +309,7 @@ class DrainIT {
 
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
       task.await(BACKLOG);
-      task.pollUntil(() -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18"));
+      task.pollUntil(this::hasReturnedToSlot);
       database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
 
       assertThat(task.await(BACKLOG + 1)).isEqualTo(range(1, BACKLOG + 1));

@@ -28,6 +28,9 @@ public final class Bypass {
   /** The stream has caught up when it delivers a change within this time of its commit. */
   private static final long CURRENT_MICROS = TimeUnit.SECONDS.toMicros(2);
 
+  /** A load near the stream's limit would otherwise make the relay switch all the time. */
+  private static final long BETWEEN_RETURNS_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   public final Lateness lateness = new Lateness();
 
   private final CdcStore store;
@@ -39,6 +42,7 @@ public final class Bypass {
   private boolean hasStreamCaughtUp;
   private long caughtUpNanos;
   private long nextAttemptNanos;
+  private volatile long nextReturnNanos;
 
   public Bypass(List<Baseline> baselines, CdcStore store, CdcConfig config, Ticker ticker) {
     this.baselines = baselines;
@@ -46,6 +50,7 @@ public final class Bypass {
     this.config = config;
     this.ticker = ticker;
     this.nextAttemptNanos = ticker.nanos();
+    this.nextReturnNanos = nextAttemptNanos;
   }
 
   public List<Baseline> baselines() {
@@ -96,15 +101,20 @@ public final class Bypass {
    */
   public boolean isWorthDraining() throws SQLException {
     return isPossible()
+        && !hasJustReturned()
         && store.pendingRows().hasBacklog()
         && store.pendingRows().mayAdvanceSlot()
         && store.pendingRows().mayBypassSlot();
   }
 
-  /** Lets the tables supply all events, although the stream has no obstacle. */
-  public void beginDrain() throws SQLException {
+  /**
+   * Lets the tables supply all events, although the stream has no obstacle. Returns whether they
+   * do.
+   */
+  public boolean beginDrain() throws SQLException {
     LOG.info("Reading a backlog of slot [{}] from the table", config.slot());
     switchTo(true);
+    return isOn();
   }
 
   /** Reacts to a stream that has not delivered the commits before this LSN for too long. */
@@ -142,10 +152,15 @@ public final class Bypass {
     }
     hasStreamCaughtUp = true;
     caughtUpNanos = ticker.nanos();
-    if (isPartlyOn() && mayEnd) {
+    if (isPartlyOn() && mayEnd && !hasJustReturned()) {
       switchTo(false);
+      nextReturnNanos = caughtUpNanos + BETWEEN_RETURNS_NANOS;
       LOG.info("Slot [{}] supplies the events again", config.slot());
     }
+  }
+
+  private boolean hasJustReturned() {
+    return ticker.nanos() - nextReturnNanos < 0;
   }
 
   private void report(String obstacle) throws SQLException {
