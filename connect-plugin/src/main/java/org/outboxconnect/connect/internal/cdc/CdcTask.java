@@ -34,8 +34,6 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.row.GuardHost;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The task of {@code OutboxCdcSource} and {@code OneTableOutboxSource}. It runs a {@link Relay},
@@ -44,8 +42,6 @@ import org.slf4j.LoggerFactory;
  * or moved to another package.
  */
 public final class CdcTask extends SourceTask {
-
-  private static final Logger LOG = LoggerFactory.getLogger(CdcTask.class);
 
   private final WorkerSetup worker = new WorkerSetup();
   private final Progress progress = new Progress();

@@ -136,6 +136,7 @@ class PendingScanTest {
                 return switch (method.getName()) {
                   case "writers" -> listWriters();
                   case "snapshot" -> snapshot();
+                  case "heldUntil" -> Long.MIN_VALUE;
                   case "page" -> page((Long) arguments[1], (Long) arguments[2]);
                   default -> throw new UnsupportedOperationException(method.getName());
                 };
