@@ -11,6 +11,7 @@ import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.diagnosis.internal.rules.SingleSampleRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -25,6 +26,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Snapshot;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.RelayStatus;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 import picocli.CommandLine.Command;
@@ -171,6 +173,11 @@ public final class StatusCommand extends Subcommand {
     lines(snapshot.advice()).forEach(output::warning);
     rules.warnOfUnknown(output);
     if (!output.isJson()) {
+      shown.stream()
+          .filter(outbox -> isDraining(outbox, snapshot.sample()))
+          .forEach(outbox ->
+              output.message(
+                  outbox.name() + ": the connector is sending a backlog from the table."));
       if (hasSlots) {
         output.message("Not checked. " + Snapshot.TRENDS);
       }
@@ -187,6 +194,14 @@ public final class StatusCommand extends Subcommand {
       }
     }
     return lines.isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
+  }
+
+  private static boolean isDraining(OutboxSample outbox, ServerSample server) {
+    RelayStatus status = outbox.status();
+    return status != null
+        && outbox.slots().stream()
+            .flatMap(name -> server.slot(name).stream())
+            .anyMatch(slot -> status.isDraining(slot.use().inactiveFor()));
   }
 
   private Stream<String> lines(List<Finding> all) {

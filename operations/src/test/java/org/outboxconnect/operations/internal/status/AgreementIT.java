@@ -125,6 +125,16 @@ class AgreementIT {
   }
 
   @Test
+  void should_say_that_a_connector_sends_a_backlog_while_its_slot_is_unused() throws Exception {
+    withSlotThatIsUpToDate();
+    assertThat(ctl().run("status").text()).doesNotContain("sending a backlog");
+
+    db.run("SELECT outbox_beat('outbox', clock_timestamp())");
+
+    assertThat(ctl().run("status").exits(0).out()).contains("sending a backlog");
+  }
+
+  @Test
   void should_name_the_transaction_that_takes_a_slot_towards_its_limit() throws Exception {
     withSlotThatIsUpToDate();
     try (Connection open = db.dataSource().getConnection();
