@@ -452,19 +452,28 @@ final class CdcSimulation {
   }
 
   private void runUntil(BooleanSupplier isDone) {
+    int stepOfSecondEvent = -1;
     for (int step = 0; !isDone.getAsBoolean(); step++) {
       if (step == MAX_STEPS_TO_DRAIN) {
         throw new AssertionError(
             "The relay does not finish, and has not delivered " + ledger.outstanding());
       } else if (worker.takeLongBackoff()) {
-        // Only an event that passes tells failing events from an outage.
-        writers.commitValidEvent(
-            broker.is("order", Access.UNAVAILABLE)
-                ? "invoice"
-                : schedule.oneOf(Writers.AGGREGATE_TYPES));
+        commitPassingEvent();
+        // The task that delivers it can be restarted for its metrics before it retries the suspect.
+        stepOfSecondEvent = step + schedule.between(1, 1_000);
+      } else if (step == stepOfSecondEvent) {
+        commitPassingEvent();
       }
       step();
     }
+  }
+
+  /** Only an event that passes tells failing events from an outage. */
+  private void commitPassingEvent() {
+    writers.commitValidEvent(
+        broker.is("order", Access.UNAVAILABLE)
+            ? "invoice"
+            : schedule.oneOf(Writers.AGGREGATE_TYPES));
   }
 
   List<String> steps() {
