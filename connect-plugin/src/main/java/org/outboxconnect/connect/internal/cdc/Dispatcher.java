@@ -86,8 +86,8 @@ final class Dispatcher {
     }
   }
 
-  void settleNow() {
-    settling.request(settler::run);
+  void settleNow() throws SQLException {
+    settler.settleAll();
   }
 
   /** Notes that the records of the last call of {@link #next} have been queued for sending. */

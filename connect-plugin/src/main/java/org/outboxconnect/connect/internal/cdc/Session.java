@@ -241,9 +241,9 @@ final class Session extends StreamingSession {
     if (state == State.BROKEN) {
       repairs.request(this::repair);
     } else if (state == State.DRAINING) {
-      requireNonNull(dispatcher).settleNow();
       Drain finished = drain;
       repairs.request(() -> {
+        requireNonNull(dispatcher).settleNow(); // The session's end would roll back a running call.
         if (finished != null) {
           finished.advanceSlot();
         }

@@ -39,11 +39,13 @@ class LargeBacklogIT {
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         drain(task, database);
         task.pollUntil(() -> marked(database) == ROWS);
+        // The drain includes the start of the next session, whose statistics arrive a second later.
+        task.pollUntil(() -> task.count("sessions-opened-total") > 1);
+        awaitHeartbeats(task, 10);
         long afterDrain = entriesRead(database);
         assertThat(afterDrain).isLessThan(10L * ROWS);
 
-        int heartbeats = task.heartbeats;
-        task.pollUntil(() -> task.heartbeats >= heartbeats + 20);
+        awaitHeartbeats(task, 20);
         assertThat(entriesRead(database) - afterDrain).isLessThan(ROWS);
 
         CdcDatabase.run(writer, "COMMIT");
@@ -70,6 +72,11 @@ class LargeBacklogIT {
               .formatted((System.nanoTime() - start) / 1_000_000, entriesRead(database)));
     }
     System.out.printf("A backlog of %d rows, in %d parts: %s%n", ROWS, PARTS, figures);
+  }
+
+  private static void awaitHeartbeats(DrivenCdcTask task, int count) throws Exception {
+    int before = task.heartbeats;
+    task.pollUntil(() -> task.heartbeats >= before + count);
   }
 
   private static long marked(CdcDatabase database) throws SQLException {

@@ -75,7 +75,7 @@ public final class Settler {
   }
 
   /** Settles the acknowledged rows, unless a table of the installation is locked. */
-  public void settleAll() throws SQLException {
+  public synchronized void settleAll() throws SQLException {
     List<UnsettledRows.Batch> left = rows.collectAll();
     while (!left.isEmpty()) {
       List<SettleStore.Acknowledged> call = new ArrayList<>();
