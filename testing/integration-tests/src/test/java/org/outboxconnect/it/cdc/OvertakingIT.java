@@ -108,12 +108,19 @@ class OvertakingIT {
         throws Exception {
       Orders orders = new Orders(PIPELINE);
       PIPELINE.stopConnector();
-      try (Connection slow = PIPELINE.service();
+      try (Connection earlier = PIPELINE.service();
+          Connection slow = PIPELINE.service();
           Connection fast = PIPELINE.service()) {
-        writer.append(slow, orders.type, "order", "3");
+        // The relay takes a finite baseline only when the writers have ended that were open at its
+        // start. So the slow writer begins after that start, while another one delays the baseline.
+        writer.append(earlier, orders.type, "undone", "0");
         orders.commit(fast, "order");
         PIPELINE.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
         resume(PIPELINE);
+        new Parking(PIPELINE).awaitConfirmation();
+        writer.append(slow, orders.type, "order", "3");
+        earlier.rollback();
+        PIPELINE.awaitRow("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18");
         PIPELINE.stopConnector();
         orders.commit(fast, "order");
         changeAndCommit(slow, "order", "3");
