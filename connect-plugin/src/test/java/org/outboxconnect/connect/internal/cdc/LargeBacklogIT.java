@@ -41,6 +41,10 @@ class LargeBacklogIT {
         task.pollUntil(() -> marked(database) == ROWS);
         // The drain includes the start of the next session, whose statistics arrive a second later.
         task.pollUntil(() -> task.count("sessions-opened-total") > 1);
+        String isStreamed =
+            "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
+                .formatted(database.texts("SELECT pg_current_wal_lsn()").get(0));
+        task.pollUntil(() -> database.has(isStreamed));
         awaitHeartbeats(task, 10);
         long afterDrain = entriesRead(database);
         assertThat(afterDrain).isLessThan(10L * ROWS);
