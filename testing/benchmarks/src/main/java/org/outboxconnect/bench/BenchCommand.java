@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +17,12 @@ import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.PairedRuns;
 import org.outboxconnect.bench.pairing.Report;
 import org.outboxconnect.bench.pairing.ResultsFile;
+import org.outboxconnect.bench.pipeline.BacklogBenchmark;
 import org.outboxconnect.bench.pipeline.Contender;
 import org.outboxconnect.bench.pipeline.DrainProfile;
+import org.outboxconnect.bench.pipeline.LargeBenchmark;
 import org.outboxconnect.bench.pipeline.PipelineBenchmark;
+import org.outboxconnect.bench.pipeline.ReleaseProfile;
 import org.outboxconnect.bench.polling.MongoBenchmark;
 import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
@@ -73,7 +75,8 @@ final class BenchCommand implements Callable<Integer> {
           Map.entry("outboxctl", 2_000_000),
           Map.entry("recovery", 300_000));
 
-  private static final Map<String, Integer> PAIRS = Map.of("outboxctl", 3, "recovery", 1);
+  private static final Map<String, Integer> PAIRS =
+      Map.of("pipeline_conditions", 3, "pipeline_large", 3, "outboxctl", 3, "recovery", 1);
 
   /** Of JMH, with 20,000 records each. */
   private static final int ITERATIONS = 50;
@@ -83,8 +86,8 @@ final class BenchCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BENCHMARK",
       description = {
-        "pipeline: drain of a backlog, latency at 500 and 5 events/s and CPU, against tuned"
-            + " Debezium and a bare loop. Drain ratios: the higher, the better; latency ratios:"
+        "pipeline: drain of a backlog, latency at 500 and 5 events/s and CPU, against a"
+            + " bare loop. Drain ratios: the higher, the better; latency ratios:"
             + " the lower, the better.",
         "writer: a transaction with one call of the writer, against hand-written statements"
             + " and a plain insert of the same arrays. A ratio a_vs_b_n is the time of a divided"
@@ -95,8 +98,8 @@ final class BenchCommand implements Callable<Integer> {
         "inbox: a backlog that InboxConsumer applies in batches, with the inbox and without. A"
             + " ratio is the time with it divided by the time without, for the same handler in the"
             + " same transactions: the lower, the better.",
-        "polling: a backlog that the polling relay drains, against two loops that teams write in"
-            + " its place, row by row and in batches, and against the default CDC: the higher, the"
+        "polling: a backlog that the polling relay drains, against a loop that sends"
+            + " row by row, and against the default CDC: the higher, the"
             + " better. The same drain while 100000 events, or as many as the backlog has if it is"
             + " smaller, are held behind a parked one. Latency at 500 events/s with NOTIFY and without, queries of an idle relay,"
             + " and the commit rate with NOTIFY for 1, 8 and 32 writers.",
@@ -105,7 +108,7 @@ final class BenchCommand implements Callable<Integer> {
             + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
             + " through each relay, by the packaged jar.",
-        "recovery: the drain from the table after a lost slot, and of held events, once each, and of ten times as many: the higher, the better. Also the drain from the slot, and the longest time of outboxctl status."
+        "recovery: the drain from the table after a lost slot, and of held events, once each, and of ten times as many: the higher, the better. Also the longest time of outboxctl status."
       })
   private String name = "";
 
@@ -134,7 +137,8 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description = "Counted pairs; default 5 (outboxctl: 3; recovery: only 1).")
+      description =
+          "Counted pairs; default 5 (--conditions, --large and outboxctl: 3; recovery: only 1).")
   private @Nullable Integer pairsOption;
 
   @Option(
@@ -152,16 +156,28 @@ final class BenchCommand implements Callable<Integer> {
   private boolean updateDocs;
 
   @Option(
-      names = "--held",
-      description =
-          "pipeline: only batched_drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
-  private boolean held;
-
-  @Option(
       names = "--backlogs",
       description =
-          "pipeline: only the drains against Debezium: through the slot, and from the table after a lost slot. Every second pair also drains ten times the events.")
+          "pipeline: instead, the drains against tuned Debezium: single events, also after a lost slot, 100 events in each transaction, and structured payloads.")
   private boolean backlogs;
+
+  @Option(
+      names = "--conditions",
+      description =
+          "pipeline: instead, the drains against tuned Debezium with a round trip of 2 ms to the database, with retained rows, and with payloads of 100 kB.")
+  private boolean conditions;
+
+  @Option(
+      names = "--large",
+      description =
+          "pipeline: instead, ten times the backlog, and a backlog beside a million held aggregates, against the normal one, all in a heap of 256 MB.")
+  private boolean large;
+
+  @Option(
+      names = "--loops",
+      description =
+          "polling: instead, the drain against a batch loop, on our table and on an ordinary one.")
+  private boolean loops;
 
   @Option(
       names = "--live",
@@ -170,11 +186,16 @@ final class BenchCommand implements Callable<Integer> {
   private boolean live;
 
   @Option(
+      names = "--released",
+      description = "With --live: only compare the full installation with the newest release.")
+  private boolean released;
+
+  @Option(
       names = "--kinds",
       split = ",",
       paramLabel = "KIND",
       description =
-          "recovery: only these backlogs, of slot, table, large_table, held and large_held. Such a run resumes only with --update-docs.")
+          "recovery: only these backlogs, of table, large_table, held and large_held. Such a run resumes only with --update-docs.")
   private List<Kind> kinds = new ArrayList<>();
 
   @Option(
@@ -184,15 +205,16 @@ final class BenchCommand implements Callable<Integer> {
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
               + " print their times, CPU time per event by thread group, and the ratio of the first two. Sides: ours, debezium, bare,"
-              + " exactly_once, plain_path.")
+              + " exactly_once, plain_path, and released (the last release, from scripts/build-baseline.sh).")
   private List<Contender> drains = new ArrayList<>();
 
   @Option(
       names = "--shape",
+      split = ",",
       paramLabel = "SHAPE",
       description =
-          "With --drain: single (one event and one business row in each transaction, the default), batched (100 events in each), or lost_slot (single, after our slot was dropped).")
-  private @Nullable Shape shape;
+          "With --drain: single (one event and one business row in each transaction, the default), batched (100 events in each), lost_slot (single, after our slot was dropped), structured, or those of --conditions: distant, retained and large_payload.")
+  private List<Shape> shapes = new ArrayList<>();
 
   @Option(
       names = "--set",
@@ -226,7 +248,7 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    pairs = pairsOption != null ? pairsOption : PAIRS.getOrDefault(name, 5);
+    pairs = pairsOption != null ? pairsOption : PAIRS.getOrDefault(name + suffix("_"), 5);
     requireValidOptions();
     requireValidCombination();
     events = eventsOption == null ? EVENTS.getOrDefault(name, BACKLOG) : eventsOption;
@@ -242,9 +264,12 @@ final class BenchCommand implements Callable<Integer> {
       pairs = 1;
       System.out.println("QUICK");
     }
-    if (!drains.isEmpty()) {
+    if (released) {
+      ReleaseProfile.print(root, pairs);
+      return 0;
+    } else if (!drains.isEmpty()) {
       DrainProfile.print(
-          root, drains, settings, shape == null ? Shape.SINGLE : shape, events, pairs);
+          root, drains, settings, shapes.isEmpty() ? List.of(Shape.SINGLE) : shapes, events, pairs);
       return 0;
     }
     Report report = measure();
@@ -286,19 +311,23 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--kinds needs recovery, which allows only --pairs 1");
     }
-    if (live && (!name.equals("pipeline") || held)) {
-      throw new ParameterException(spec.commandLine(), "--live needs pipeline without --held");
-    }
-    if (backlogs && (!name.equals("pipeline") || held || live)) {
+    if (parts().size() > 1) {
       throw new ParameterException(
-          spec.commandLine(), "--backlogs needs pipeline without --held and --live");
+          spec.commandLine(), "Expected one part of a benchmark, found %s".formatted(parts()));
     }
-    if (held && (!name.equals("pipeline") || updateDocs)) {
+    if (loops && (!name.equals("polling") || store != null)) {
+      throw new ParameterException(spec.commandLine(), "--loops needs polling without --store");
+    }
+    if (!loops && !parts().isEmpty() && !name.equals("pipeline")) {
       throw new ParameterException(
-          spec.commandLine(), "--held needs pipeline without --update-docs");
+          spec.commandLine(), "--%s needs pipeline".formatted(parts().getFirst()));
+    }
+    if (released && (!live || check || updateDocs)) {
+      throw new ParameterException(
+          spec.commandLine(), "--released needs --live without --check and --update-docs");
     }
     if (drains.isEmpty()
-        ? (!settings.isEmpty() || shape != null)
+        ? (!settings.isEmpty() || !shapes.isEmpty())
         : (!name.equals("pipeline") || check || updateDocs)) {
       throw new ParameterException(
           spec.commandLine(),
@@ -336,33 +365,49 @@ final class BenchCommand implements Callable<Integer> {
   }
 
   private Benchmark benchmark(PrintStream progress) throws Exception {
-    return switch (name) {
+    return switch (name + suffix("_")) {
       case "writer" -> new WriterBenchmark(root, events);
       case "inbox" -> new InboxBenchmark(root, events, progress);
-      case "polling" -> new PollingBenchmark(root, events, progress);
+      case "polling" -> new PollingBenchmark(root, events, PollingBenchmark.Scope.ALL, progress);
+      case "polling_loops" ->
+          new PollingBenchmark(root, events, PollingBenchmark.Scope.LOOPS, progress);
       case "polling_mysql" -> new MySqlBenchmark(events);
       case "polling_mongodb" -> new MongoBenchmark(events);
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
-      default -> new PipelineBenchmark(root, events, quick, scope(), progress);
+      case "pipeline_backlogs" -> BacklogBenchmark.backlogs(root, events, progress);
+      case "pipeline_conditions" -> BacklogBenchmark.conditions(root, events, progress);
+      case "pipeline_large" -> new LargeBenchmark(root, events, pairs, progress);
+      case "pipeline_live" ->
+          new PipelineBenchmark(root, events, quick, PipelineBenchmark.Scope.LIVE, progress);
+      default -> new PipelineBenchmark(root, events, quick, PipelineBenchmark.Scope.ALL, progress);
     };
   }
 
-  /** What a part of the pipeline benchmark adds to the names of its files. */
+  /** What a part of a benchmark adds to the names of its files. */
   private String suffix(String separator) {
-    return scope() == PipelineBenchmark.Scope.ALL
-        ? ""
-        : separator + scope().name().toLowerCase(Locale.ROOT);
+    return parts().isEmpty() ? "" : separator + parts().getFirst();
   }
 
-  private PipelineBenchmark.Scope scope() {
-    if (backlogs) {
-      return PipelineBenchmark.Scope.BACKLOGS;
-    }
-    if (held) {
-      return PipelineBenchmark.Scope.HELD;
-    }
-    return live ? PipelineBenchmark.Scope.LIVE : PipelineBenchmark.Scope.ALL;
+  /** Returns the given options that choose a part of a benchmark, without their dashes. */
+  private List<String> parts() {
+    return Map.of(
+            "backlogs",
+            backlogs,
+            "conditions",
+            conditions,
+            "large",
+            large,
+            "live",
+            live,
+            "loops",
+            loops)
+        .entrySet()
+        .stream()
+        .filter(Map.Entry::getValue)
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
   }
 }

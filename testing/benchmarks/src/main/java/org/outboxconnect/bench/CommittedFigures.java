@@ -27,7 +27,7 @@ final class CommittedFigures {
         "# %s, ./bench.sh %s --pairs %d, one complete run on %d cores, Java %d"
             .formatted(
                 LocalDate.now(ZoneOffset.UTC),
-                benchmark.replace("pipeline_", "pipeline --").replace("_", " --store "),
+                benchmark.replaceFirst("_(mysql|mongodb)", " --store $1").replace("_", " --"),
                 pairs,
                 Runtime.getRuntime().availableProcessors(),
                 Runtime.version().feature()));

@@ -40,6 +40,15 @@ class BenchCommandTest {
   }
 
   @Test
+  void should_refuse_two_parts_and_a_part_of_another_benchmark() {
+    assertThat(run("pipeline", "--large", "--backlogs")).isEqualTo(2);
+    assertThat(run("pipeline", "--loops")).isEqualTo(2);
+    assertThat(run("polling", "--conditions")).isEqualTo(2);
+    assertThat(err.toString())
+        .contains("[backlogs, large]", "--loops needs polling", "--conditions needs pipeline");
+  }
+
+  @Test
   void should_refuse_kinds_outside_recovery_and_pairs_within_it() {
     assertThat(run("outboxctl", "--kinds", "table")).isEqualTo(2);
     assertThat(run("recovery", "--pairs", "2")).isEqualTo(2);

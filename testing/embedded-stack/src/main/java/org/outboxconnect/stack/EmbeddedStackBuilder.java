@@ -193,6 +193,12 @@ public final class EmbeddedStackBuilder {
     return this;
   }
 
+  /** Sets the heap of each worker. Call it after {@link #fullSpeed}, which also sets it. */
+  public EmbeddedStackBuilder workerHeapMegabytes(int megabytes) {
+    connect.heapMegabytes(megabytes);
+    return this;
+  }
+
   /** Gets a line whenever a part is up; called on any thread. */
   public EmbeddedStackBuilder progress(Consumer<String> listener) {
     this.progress = listener;

@@ -39,7 +39,10 @@ public final class BenchmarkPage {
             .replaceAll(section ->
                 Matcher.quoteReplacement(fill(section.group(), run(root, section.group(1)))));
     return Map.of(
-        root.resolve(PAGE), page, root.resolve(CHART), DrainChart.svg(run(root, "pipeline")));
+        root.resolve(PAGE),
+        page,
+        root.resolve(CHART),
+        DrainChart.svg(run(root, "pipeline_backlogs")));
   }
 
   static String fill(String section, StoredRun run) {

@@ -6,17 +6,18 @@ import org.outboxconnect.bench.pairing.Spread;
 /** A bar chart of the pipeline benchmark's drain rates. */
 final class DrainChart {
 
-  private static final int LEFT = 190;
-  private static final int LONGEST = 420;
+  private static final int LEFT = 280;
+  private static final int LONGEST = 340;
   private static final int ROW = 32;
   private static final String OURS = "#1f6feb";
   private static final String OTHER = "#8c959f";
   private static final List<Bar> BARS =
       List.of(
-          new Bar("outbox-cdc.json", "ours_drain", OURS),
-          new Bar("Exactly-once", "exactly_once_drain", OURS),
-          new Bar("Tuned Debezium", "debezium_drain", OTHER),
-          new Bar("Bare loop, no checks", "bare_drain", OTHER));
+          new Bar("Single events: Outbox Connect", "ours_single_drain", OURS),
+          new Bar("Single events: the same, lost slot", "ours_lost_slot_drain", OURS),
+          new Bar("Single events: tuned Debezium", "debezium_single_drain", OTHER),
+          new Bar("100 per transaction: Outbox Connect", "ours_batched_drain", OURS),
+          new Bar("100 per transaction: tuned Debezium", "debezium_batched_drain", OTHER));
 
   private DrainChart() {}
 
@@ -25,8 +26,8 @@ final class DrainChart {
     StringBuilder svg =
         new StringBuilder(
             """
-            <svg xmlns="http://www.w3.org/2000/svg" width="700" height="183" font-family="sans-serif" font-size="14">
-            <rect width="700" height="183" fill="#fff"/>
+            <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
+            <rect width="700" height="215" fill="#fff"/>
             <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
             """);
     for (int i = 0; i < BARS.size(); i++) {

@@ -12,7 +12,11 @@ public enum Contender {
   /** Tuned for latency, so its drain is not reported. */
   LIVE_DEBEZIUM,
   /** Measured only at a steady rate. */
-  ONE_TABLE;
+  ONE_TABLE,
+  /** Ours, in a database that keeps held events. */
+  HELD,
+  /** The newest release in {@code testing/compatibility/releases.txt}, on servers of its own. */
+  RELEASED;
 
   /** The name of one of its figures, for example {@code bare_p50_ms}. */
   String key(String figure) {

@@ -25,6 +25,11 @@ final class CpuByGroup implements LongConsumer {
   static final String WALSENDER = "walsender";
   static final String BROKER = "broker";
 
+  /** All of PostgreSQL's processes, including the walsender and those that have ended. */
+  static final String POSTGRES = "postgres";
+
+  private static final long NANOS_PER_TICK = 10_000_000;
+
   /** The broker's compiler threads, whose time is also part of the broker's. */
   private static final String BROKER_JIT = "broker_jit";
 
@@ -58,6 +63,7 @@ final class CpuByGroup implements LongConsumer {
   private final EmbeddedStack stack;
   private final long workerPid;
   private Map<Path, Usage> first = Map.of();
+  private long firstPostgresNanos;
   private long events;
 
   CpuByGroup(EmbeddedStack stack, long workerPid) {
@@ -69,6 +75,7 @@ final class CpuByGroup implements LongConsumer {
   public void accept(long sequence) {
     if (events++ == 0) {
       first = threads();
+      firstPostgresNanos = postgresNanos();
     }
   }
 
@@ -89,7 +96,21 @@ final class CpuByGroup implements LongConsumer {
             micros.merge(BROKER, used, Double::sum);
           }
         });
+    micros.put(POSTGRES, (postgresNanos() - firstPostgresNanos) / 1e3 / events);
     return micros;
+  }
+
+  private long postgresNanos() {
+    long server = stack.postgres().pid();
+    String stat = read(Path.of("/proc/" + server, "stat"));
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    // cutime and cstime count the children that have ended.
+    long ended = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) * NANOS_PER_TICK;
+    Map<Path, Usage> running = new HashMap<>();
+    for (ProcessHandle process : ProcessHandle.of(server).orElseThrow().children().toList()) {
+      addThread(running, Path.of("/proc/" + process.pid()), name -> POSTGRES);
+    }
+    return ended + running.values().stream().mapToLong(Usage::nanos).sum();
   }
 
   private Map<Path, Usage> threads() {

@@ -22,34 +22,40 @@ public final class DrainProfile {
       Path root,
       List<Contender> chosen,
       Map<String, String> settings,
-      Shape shape,
+      List<Shape> shapes,
       int backlog,
       int rounds)
       throws Exception {
     PrintStream progress = System.err;
     try (Contenders contenders = new Contenders(root, settings, progress)) {
       for (int round = 0; round <= rounds; round++) {
-        List<DrainTimes> times = new ArrayList<>();
-        for (Contender contender : chosen) {
-          Shape own =
-              shape == Shape.LOST_SLOT && !contender.survivesLostSlot() ? Shape.SINGLE : shape;
-          Contenders.Drain drain =
-              contenders.measure(
-                  contender, relay -> contenders.drain(contender, relay, own, backlog));
-          print(round, contender, drain);
-          times.add(drain.times());
-        }
-        if (times.size() > 1) {
-          System.out.printf(
-              Locale.ROOT,
-              "PAIR  %d rate of %s / %s: %.2f to the end, %.2f until Kafka has the last event%n",
-              round,
-              chosen.get(0).label(),
-              chosen.get(1).label(),
-              times.get(1).end() / times.get(0).end(),
-              times.get(1).inKafka() / times.get(0).inKafka());
+        for (Shape shape : shapes) {
+          printRound(contenders, chosen, shape, backlog, round);
         }
       }
+    }
+  }
+
+  private static void printRound(
+      Contenders contenders, List<Contender> chosen, Shape shape, int backlog, int round)
+      throws Exception {
+    List<DrainTimes> times = new ArrayList<>();
+    for (Contender contender : chosen) {
+      Shape own = shape == Shape.LOST_SLOT && !contender.survivesLostSlot() ? Shape.SINGLE : shape;
+      Contenders.Drain drain = contenders.drain(contender, own, backlog);
+      print(round, contender, drain);
+      times.add(drain.times());
+    }
+    if (times.size() > 1) {
+      System.out.printf(
+          Locale.ROOT,
+          "PAIR  %d %s rate of %s / %s: %.2f to the end, %.2f until Kafka has the last event%n",
+          round,
+          shape,
+          chosen.get(0).label(),
+          chosen.get(1).label(),
+          times.get(1).end() / times.get(0).end(),
+          times.get(1).inKafka() / times.get(0).inKafka());
     }
   }
 

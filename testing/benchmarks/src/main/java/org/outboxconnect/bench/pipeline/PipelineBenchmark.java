@@ -12,14 +12,13 @@ import java.util.Objects;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Side;
-import org.outboxconnect.bench.relay.DrainTimes;
 import org.outboxconnect.bench.relay.Latency;
 import org.outboxconnect.bench.relay.RunningRelay;
 import org.outboxconnect.bench.relay.Shape;
 
 /**
  * From commit to consumer: drain of a backlog, latency at a steady rate, and CPU. Our connectors
- * are one side of a pair; tuned Debezium and the bare loop are the other.
+ * are one side of a pair; the bare loop or tuned Debezium is the other.
  */
 public final class PipelineBenchmark implements Benchmark {
 
@@ -32,8 +31,6 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Each live relay runs this long before the discarded first pair. */
   private static final int LIVE_WARM_UP_SECONDS = 20;
-
-  private static final int LARGE_BACKLOG_FACTOR = 10;
 
   /** Exactly-once has servers of its own, which no other connector warms up. */
   private static final int WARM_UP_CONNECTORS = 4;
@@ -55,12 +52,8 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** What a run measures. */
   public enum Scope {
-    /** The drains, and latency against the bare loop. */
+    /** Drains and latency against the bare loop. */
     ALL,
-    /** The drains against Debezium: through the slot, and from the table. */
-    BACKLOGS,
-    /** The drains against Debezium and with held events. */
-    HELD,
     /** Latency and the database's CPU time against Debezium, and the one-table setup's drain. */
     LIVE
   }
@@ -88,8 +81,6 @@ public final class PipelineBenchmark implements Benchmark {
   public List<Line> report() {
     return switch (scope) {
       case ALL -> PipelineLines.all();
-      case BACKLOGS -> PipelineLines.backlogs();
-      case HELD -> PipelineLines.heldOnly();
       case LIVE -> PipelineLines.live();
     };
   }
@@ -106,10 +97,6 @@ public final class PipelineBenchmark implements Benchmark {
         values.putAll(contenders.measure(contender, relay -> measure(contender, relay, round)));
       }
     }
-    boolean holdsEvents = scope == Scope.HELD || (scope == Scope.ALL && isLongRound(round));
-    if (side == Side.OURS && holdsEvents) {
-      values.putAll(contenders.drainWithHeld(backlog));
-    }
     return values;
   }
 
@@ -124,13 +111,8 @@ public final class PipelineBenchmark implements Benchmark {
   private List<Contender> contendersOf(Side side) {
     return switch (scope) {
       case ALL -> PipelineLines.contenders(side);
-      case BACKLOGS, HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
       case LIVE -> List.of(side == Side.OURS ? Contender.ONE_TABLE : Contender.DEBEZIUM);
     };
-  }
-
-  private static boolean isLongRound(int round) {
-    return round % 2 == 1;
   }
 
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
@@ -148,40 +130,10 @@ public final class PipelineBenchmark implements Benchmark {
     Contenders.Drain drain = medianDrain(contender, relay);
     values.put(
         contender.key(PipelineLines.DRAIN), drain.times().rateUntil(drain.times().deleted()));
-    values.put(contender.key(PipelineLines.COMPLETE_DRAIN), drain.times().rate());
     drain
         .cpuMicros()
         .forEach((group, micros) -> values.put(PipelineLines.cpuKey(contender, group), micros));
-    if (scope == Scope.ALL || scope == Scope.BACKLOGS) {
-      otherBacklogs(contender, relay, round)
-          .forEach((figure, rate) -> values.put(contender.key(figure), rate));
-    }
     return values;
-  }
-
-  /** Drains the backlogs with one event in each transaction, and in a long round the large ones. */
-  private Map<String, Double> otherBacklogs(Contender contender, RunningRelay relay, int round)
-      throws Exception {
-    Map<String, Double> rates = new LinkedHashMap<>();
-    if (contender == Contender.OURS || contender == Contender.DEBEZIUM) {
-      DrainTimes single = contenders.drain(contender, relay, Shape.SINGLE, backlog).times();
-      rates.put(PipelineLines.SINGLE_EVENT_DRAIN, single.rate());
-      rates.put(PipelineLines.SINGLE_EVENT_ARRIVAL, single.rateUntil(single.inKafka()));
-    }
-    if (contender == Contender.OURS) {
-      rates.put(PipelineLines.TABLE_DRAIN, rateAfterLostSlot(relay, backlog));
-      if (isLongRound(round)) {
-        rates.put(PipelineLines.LARGE_DRAIN, relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
-        rates.put(
-            PipelineLines.LARGE_TABLE_DRAIN,
-            rateAfterLostSlot(relay, backlog * LARGE_BACKLOG_FACTOR));
-      }
-    }
-    return rates;
-  }
-
-  private double rateAfterLostSlot(RunningRelay relay, int events) throws Exception {
-    return contenders.drain(Contender.OURS, relay, Shape.LOST_SLOT, events).times().rate();
   }
 
   private Contenders.Drain medianDrain(Contender contender, RunningRelay relay) throws Exception {

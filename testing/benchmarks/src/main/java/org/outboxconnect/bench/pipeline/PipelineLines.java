@@ -6,10 +6,8 @@ import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
 import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.ONE_TABLE;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
-import static org.outboxconnect.bench.pipeline.Contender.PLAIN_PATH;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Line;
@@ -23,18 +21,6 @@ final class PipelineLines {
   /** The rate with a hundred events in each transaction, until the rows are deleted. */
   static final String DRAIN = "drain";
 
-  /** The rate of the same drain, until our slot has also passed the events. */
-  static final String COMPLETE_DRAIN = "complete_drain";
-
-  /** The rate with one event in each transaction, until our slot has passed the events. */
-  static final String SINGLE_EVENT_DRAIN = "single_event_drain";
-
-  /** The rate of the same drain, until Kafka has the last event. */
-  static final String SINGLE_EVENT_ARRIVAL = "single_event_arrival";
-
-  static final String LARGE_DRAIN = "large_drain";
-  static final String TABLE_DRAIN = "table_drain";
-  static final String LARGE_TABLE_DRAIN = "large_table_drain";
   static final String P50 = "p50_ms";
   static final String P99 = "p99_ms";
   static final String QUIET_P50 = "quiet_p50_ms";
@@ -46,7 +32,7 @@ final class PipelineLines {
 
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
-    return side == Side.OURS ? List.of(OURS, EXACTLY_ONCE) : List.of(DEBEZIUM, BARE);
+    return side == Side.OURS ? List.of(OURS, EXACTLY_ONCE) : List.of(BARE);
   }
 
   static String cpuKey(Contender contender, String group) {
@@ -54,10 +40,8 @@ final class PipelineLines {
   }
 
   static List<Line> all() {
-    List<Line> lines = new ArrayList<>(backlogs());
-    lines.addAll(comparisons());
-    for (Contender contender :
-        EnumSet.complementOf(EnumSet.of(LIVE_DEBEZIUM, PLAIN_PATH, ONE_TABLE))) {
+    List<Line> lines = new ArrayList<>(comparisons());
+    for (Contender contender : List.of(OURS, BARE, EXACTLY_ONCE)) {
       lines.add(drain(contender));
       lines.add(cpu(contender, CpuByGroup.WORKER));
     }
@@ -68,34 +52,7 @@ final class PipelineLines {
     for (String group : List.of("coordinator", "task", CpuByGroup.WALSENDER, CpuByGroup.BROKER)) {
       lines.add(cpu(OURS, group));
     }
-    lines.addAll(held());
     return lines.stream().distinct().toList();
-  }
-
-  /** What {@code --backlogs} reports. */
-  static List<Line> backlogs() {
-    Figure table = figure(OURS, TABLE_DRAIN, RATE);
-    Figure singleEvents = figure(OURS, SINGLE_EVENT_DRAIN, RATE);
-    Figure rivalsSingleEvents = figure(DEBEZIUM, SINGLE_EVENT_DRAIN, RATE);
-    Figure arrival = figure(OURS, SINGLE_EVENT_ARRIVAL, RATE);
-    Figure large = figure(OURS, LARGE_DRAIN, RATE);
-    Figure largeTable = figure(OURS, LARGE_TABLE_DRAIN, RATE);
-    return List.of(
-        faster("drain_vs_tuned_debezium", singleEvents, rivalsSingleEvents).withBar(0.85),
-        faster("arrival_vs_tuned_debezium", arrival, rivalsSingleEvents),
-        batchedVersusDebezium(),
-        faster("table_drain_vs_tuned_debezium", table, rivalsSingleEvents).withBar(1.3),
-        faster("large_backlog_throughput", large, drain(OURS)).withBar(0.55),
-        faster("large_table_backlog_throughput", largeTable, table).withBar(0.55),
-        drain(OURS),
-        drain(DEBEZIUM),
-        figure(OURS, COMPLETE_DRAIN, RATE),
-        singleEvents,
-        arrival,
-        rivalsSingleEvents,
-        table,
-        large,
-        largeTable);
   }
 
   /** What {@code --live} reports. */
@@ -144,34 +101,6 @@ final class PipelineLines {
           default -> "ms";
         };
     return Figure.of(side, prefix + value, unit);
-  }
-
-  /** What {@code --held} reports. */
-  static List<Line> heldOnly() {
-    List<Line> lines =
-        new ArrayList<>(List.of(batchedVersusDebezium(), drain(OURS), drain(DEBEZIUM)));
-    lines.addAll(held());
-    return lines;
-  }
-
-  private static List<Line> held() {
-    Figure with = Figure.of(Side.OURS, HeldDrain.WITH + "_" + DRAIN, RATE);
-    Figure without = Figure.of(Side.OURS, HeldDrain.WITHOUT + "_" + DRAIN, RATE);
-    List<Line> lines =
-        new ArrayList<>(
-            List.of(
-                faster("drain_with_held_vs_without", with, without).withBar(0.8), with, without));
-    for (String prefix : List.of(HeldDrain.WITH, HeldDrain.WITHOUT)) {
-      lines.add(Figure.of(Side.OURS, prefix + HeldDrain.LAG, "bytes"));
-      lines.add(Figure.of(Side.OURS, prefix + HeldDrain.HEAP, "mb"));
-    }
-    return lines;
-  }
-
-  private static Ratio batchedVersusDebezium() {
-    return faster(
-            "batched_drain_vs_tuned_debezium", figure(OURS, COMPLETE_DRAIN, RATE), drain(DEBEZIUM))
-        .withBar(0.85);
   }
 
   private static List<Line> comparisons() {

@@ -53,6 +53,7 @@ public final class PollingBenchmark implements Benchmark {
   /** The rates still rise during the first million events. */
   private static final int WARM_UP_DRAINS = 3;
 
+  private final Scope scope;
   private final int backlog;
   private final int latencyEvents;
   private final PollingSide polling;
@@ -62,6 +63,14 @@ public final class PollingBenchmark implements Benchmark {
   private final EmbeddedStack stack;
   private int runs;
 
+  /** What a run measures. */
+  public enum Scope {
+    /** Everything but the batch loops. */
+    ALL,
+    /** The drain against the batch loops. */
+    LOOPS
+  }
+
   /**
    * Starts the servers and installs the schema.
    *
@@ -69,7 +78,9 @@ public final class PollingBenchmark implements Benchmark {
    * @param backlog events to drain in each run
    * @param progress gets a line per step
    */
-  public PollingBenchmark(Path root, int backlog, PrintStream progress) throws Exception {
+  public PollingBenchmark(Path root, int backlog, Scope scope, PrintStream progress)
+      throws Exception {
+    this.scope = scope;
     this.backlog = backlog;
     this.latencyEvents = Math.min(backlog, SECONDS * PER_SECOND);
     Path configs = root.resolve("connector-configs");
@@ -90,7 +101,7 @@ public final class PollingBenchmark implements Benchmark {
 
   @Override
   public List<Line> report() {
-    return PollingLines.all();
+    return scope == Scope.LOOPS ? PollingLines.loops() : PollingLines.all();
   }
 
   @Override
@@ -98,9 +109,12 @@ public final class PollingBenchmark implements Benchmark {
     Map<String, Double> values = new LinkedHashMap<>();
     int events = round == 0 ? Math.min(backlog, WARM_UP_BACKLOG) : backlog;
     int times = round == 0 ? WARM_UP_DRAINS : 1;
+    if (scope == Scope.LOOPS) {
+      return side == Side.OURS ? takeTurns(loopDrains(events), round, times) : Map.of();
+    }
     switch (side) {
       case OURS -> {
-        drains(round, events, values);
+        values.putAll(takeTurns(relayDrains(events), round, PASSES));
         for (int i = 0; i < times; i++) {
           values.put(PollingLines.CDC, measure(cdc, relay -> relay.drainThroughput(events)));
         }
@@ -115,32 +129,44 @@ public final class PollingBenchmark implements Benchmark {
     return values;
   }
 
+  private List<Drain> loopDrains(int events) {
+    return List.of(
+        new Drain(
+            PollingLines.BATCH_LOOP, () -> loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events)),
+        drain(PollingLines.DRAIN, polling, events),
+        new Drain(
+            PollingLines.PLAIN_TABLE_LOOP,
+            () -> loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events)));
+  }
+
+  private List<Drain> relayDrains(int events) {
+    return List.of(
+        drain(PollingLines.DRAIN, polling, events),
+        new Drain(PollingLines.DRAIN_WITH_HELD, () -> drainWithHeld(events)),
+        drain(PollingLines.DRAIN_4_TASKS, fourTasks, events));
+  }
+
+  private Drain drain(String key, PollingSide side, int events) {
+    return new Drain(key, () -> measure(side, relay -> relay.drainThroughput(events)));
+  }
+
   /**
    * The drains whose rates are close take turns, because the machine's speed changes within
    * minutes. Each pass begins with the next kind, and each kind gives the median of its rates.
    */
-  private void drains(int round, int events, Map<String, Double> values) throws Exception {
-    RelayRun.Measurement<Double> drain = relay -> relay.drainThroughput(events);
-    List<Drain> kinds =
-        List.of(
-            new Drain(
-                PollingLines.BATCH_LOOP,
-                () -> loop(PlainLoop.IN_BATCHES, LoopTable.OUTBOX, events)),
-            new Drain(PollingLines.DRAIN, () -> measure(polling, drain)),
-            new Drain(
-                PollingLines.PLAIN_TABLE_LOOP,
-                () -> loop(PlainLoop.IN_BATCHES, LoopTable.ORDINARY, events)),
-            new Drain(PollingLines.DRAIN_WITH_HELD, () -> drainWithHeld(events)),
-            new Drain(PollingLines.DRAIN_4_TASKS, () -> measure(fourTasks, drain)));
+  private static Map<String, Double> takeTurns(List<Drain> kinds, int round, int passes)
+      throws Exception {
     Map<String, List<Double>> rates = new LinkedHashMap<>();
-    for (int pass = 0; pass < PASSES; pass++) {
-      int first = round * PASSES + pass;
+    for (int pass = 0; pass < passes; pass++) {
+      int first = round + pass;
       for (int i = 0; i < kinds.size(); i++) {
         Drain kind = kinds.get((first + i) % kinds.size());
         rates.computeIfAbsent(kind.key(), key -> new ArrayList<>()).add(kind.rate().call());
       }
     }
+    Map<String, Double> values = new LinkedHashMap<>();
     rates.forEach((key, all) -> values.put(key, Spread.of(all).median()));
+    return values;
   }
 
   private record Drain(String key, Callable<Double> rate) {}

@@ -31,22 +31,30 @@ final class PollingLines {
 
   private PollingLines() {}
 
+  /** What {@code --loops} reports. The loops take turns with the relay, within its run. */
+  static List<Line> loops() {
+    Figure polling = Figure.of(Side.OURS, DRAIN, RATE);
+    Figure batchLoop = Figure.of(Side.OURS, BATCH_LOOP, RATE);
+    Figure plainTableLoop = Figure.of(Side.OURS, PLAIN_TABLE_LOOP, RATE);
+    return List.of(
+        Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
+            .withBar(1.15),
+        Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.2),
+        polling,
+        batchLoop,
+        plainTableLoop);
+  }
+
   static List<Line> all() {
     Figure polling = Figure.of(Side.OURS, DRAIN, RATE);
     Figure fourTasks = Figure.of(Side.OURS, DRAIN_4_TASKS, RATE);
     Figure withHeld = Figure.of(Side.OURS, DRAIN_WITH_HELD, RATE);
     Figure cdc = Figure.of(Side.OURS, CDC, RATE);
     Figure rowLoop = Figure.of(Side.STOCK, ROW_LOOP, RATE);
-    // These two take turns with the relay, within its run.
-    Figure batchLoop = Figure.of(Side.OURS, BATCH_LOOP, RATE);
-    Figure plainTableLoop = Figure.of(Side.OURS, PLAIN_TABLE_LOOP, RATE);
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
-                    .withBar(0.8),
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
-                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.2),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
                 Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(0.75),
                 Ratio.of("polling_with_held_vs_without", withHeld, polling, Better.HIGHER)
@@ -56,8 +64,6 @@ final class PollingLines {
                 withHeld,
                 cdc,
                 rowLoop,
-                batchLoop,
-                plainTableLoop,
                 Figure.of(Side.OURS, P50, "ms"),
                 Figure.of(Side.OURS, P99, "ms"),
                 Figure.of(Side.OURS, P50_WITHOUT_NOTIFY, "ms"),

@@ -36,17 +36,10 @@ final class Backlog {
   void prepare(Kind kind) throws Exception {
     outage.start(kind.small() == Kind.HELD ? Map.of(SIZE_LIMIT, "200") : Map.of());
     switch (kind) {
-      case SLOT -> leaveInSlot();
       case TABLE, LARGE_TABLE -> leaveInTable();
       case HELD, LARGE_HELD -> holdAndRelease();
     }
     outage.execute("CHECKPOINT");
-  }
-
-  private void leaveInSlot() throws SQLException {
-    outage.stop();
-    write(0, size);
-    outage.execute("VACUUM ANALYZE outbox");
   }
 
   private void leaveInTable() throws SQLException {

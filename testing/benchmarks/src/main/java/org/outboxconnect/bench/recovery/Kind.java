@@ -4,7 +4,6 @@ import java.util.Locale;
 
 /** The backlogs, in the order in which they are measured. A large one has ten times the events. */
 public enum Kind {
-  SLOT,
   TABLE,
   LARGE_TABLE,
   HELD,

@@ -24,7 +24,6 @@ final class RecoveryLines {
   static List<Line> of(Map<String, Double> values) {
     List<Line> lines = new ArrayList<>();
     lines.add(drainRatio(Kind.LARGE_TABLE, Kind.TABLE).withBar(0.6));
-    lines.add(drainRatio(Kind.TABLE, Kind.SLOT));
     lines.add(drainRatio(Kind.LARGE_HELD, Kind.HELD));
     for (Kind kind : Kind.values()) {
       lines.addAll(List.of(drain(kind), firstEvent(kind), status(kind)));

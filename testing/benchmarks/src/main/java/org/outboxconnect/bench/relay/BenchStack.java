@@ -20,6 +20,17 @@ public final class BenchStack {
     return packaged(root, progress).start();
   }
 
+  /** With another heap for the worker. */
+  public static EmbeddedStack start(Path root, int workerHeapMegabytes, PrintStream progress)
+      throws IOException {
+    return packaged(root, progress).workerHeapMegabytes(workerHeapMegabytes).start();
+  }
+
+  /** With the archive and the worker lines of a {@linkplain ReleasedSide release}. */
+  public static EmbeddedStack startReleased(Path release, PrintStream progress) throws IOException {
+    return packaged(release.resolve("tree"), release.resolve("artifacts"), progress).start();
+  }
+
   /** With the further lines for workers that send in transactions. */
   public static EmbeddedStack startExactlyOnce(Path root, PrintStream progress) throws IOException {
     return packaged(root, progress)
@@ -28,8 +39,13 @@ public final class BenchStack {
   }
 
   private static EmbeddedStackBuilder packaged(Path root, PrintStream progress) throws IOException {
+    return packaged(root, root.resolve("connect-plugin/target"), progress);
+  }
+
+  private static EmbeddedStackBuilder packaged(Path root, Path archives, PrintStream progress)
+      throws IOException {
     return EmbeddedStack.builder()
-        .pluginArchive(archive(root))
+        .pluginArchive(archive(archives))
         .workerProperties(root.resolve("connector-configs/worker.properties"))
         .secret("db-password", "postgres")
         .postgresSetting("shared_buffers", "512MB") // holds a backlog
@@ -37,8 +53,7 @@ public final class BenchStack {
         .progress(progress::println);
   }
 
-  private static Path archive(Path root) throws IOException {
-    Path folder = root.resolve("connect-plugin/target");
+  private static Path archive(Path folder) throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       List<Path> archives =
           files

@@ -1,15 +1,27 @@
 package org.outboxconnect.bench.relay;
 
+import java.util.function.UnaryOperator;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
+import org.outboxconnect.stack.connect.ConnectorFile;
 
-/** A side's connector on the only worker of a stack. */
-public record ConnectorControl(EmbeddedStack stack, RelaySide side, String name)
+/**
+ * A side's connector on the only worker of a stack.
+ *
+ * @param change applies to the connector of this run only
+ */
+public record ConnectorControl(
+    EmbeddedStack stack, RelaySide side, String name, UnaryOperator<ConnectorFile> change)
     implements RelayControl {
+
+  /** Runs the connector as the side gives it. */
+  public ConnectorControl(EmbeddedStack stack, RelaySide side, String name) {
+    this(stack, side, name, UnaryOperator.identity());
+  }
 
   @Override
   public void start() throws Exception {
-    rest().create(side.connector().named(name).secretsFolder(stack.secretsFolder()));
+    rest().create(change.apply(side.connector()).named(name).secretsFolder(stack.secretsFolder()));
     rest().awaitRunning(name, RunningRelay.START_TIMEOUT);
   }
 

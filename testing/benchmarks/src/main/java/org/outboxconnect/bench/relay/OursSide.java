@@ -13,7 +13,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** The bundle as packaged: {@code OutboxWriter} and {@code outbox-cdc.json}. */
-public final class OursSide extends PackagedSide implements SlotSide {
+public class OursSide extends PackagedSide implements SlotSide {
 
   private static final String DATABASE = "ours";
 
@@ -62,9 +62,20 @@ public final class OursSide extends PackagedSide implements SlotSide {
         Statement statement = connection.createStatement()) {
       // The previous run's slot was dropped, and its connector may have been of the other class.
       statement.execute("SELECT outbox_set_relay('unknown')");
+      forgetDataFiles(statement);
       // This also records the slot's baseline. Without it, a backlog would come from the table.
-      SchemaScripts.ADMIN.apply(connection);
+      apply(SchemaScripts.ADMIN, connection);
     }
+  }
+
+  /** Hides the TRUNCATE of the previous run, which could keep the relay from advancing its slot. */
+  void forgetDataFiles(Statement statement) throws SQLException {
+    statement.execute("UPDATE outbox_slots SET published_files = NULL, file_lost_at = NULL");
+  }
+
+  /** Returns the query for whether the relay has deleted or marked all rows. */
+  String settledQuery() {
+    return IS_SETTLED;
   }
 
   @Override
@@ -72,7 +83,7 @@ public final class OursSide extends PackagedSide implements SlotSide {
     long asked = System.nanoTime();
     long deadline = asked + TIMEOUT.toNanos();
     try (Connection connection = postgres.dataSource(database()).getConnection()) {
-      while (!Queries.one(connection, IS_SETTLED, row -> row.getBoolean(1))) {
+      while (!Queries.one(connection, settledQuery(), row -> row.getBoolean(1))) {
         if (asked - deadline > 0) {
           throw new IllegalStateException("Expected an empty outbox, found pending rows");
         }
@@ -94,7 +105,7 @@ public final class OursSide extends PackagedSide implements SlotSide {
   public String eventStatements() {
     return """
     INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, transient)
-    VALUES (outbox_uuidv7(), new_type, new_key, new_event_type, new_payload, new_headers, true);
+    VALUES (outbox_uuidv7(), new_type, new_key, new_event_type, new_payload, new_headers, is_transient);
     """;
   }
 

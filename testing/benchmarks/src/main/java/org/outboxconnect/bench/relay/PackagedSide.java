@@ -29,8 +29,12 @@ abstract class PackagedSide implements RelaySide {
   public void install(PostgresServer postgres) throws SQLException {
     postgres.createDatabase(database);
     try (Connection connection = postgres.dataSource(database).getConnection()) {
-      SchemaScripts.OUTBOX.apply(connection);
+      apply(SchemaScripts.OUTBOX, connection);
     }
+  }
+
+  void apply(SchemaScripts scripts, Connection connection) throws SQLException {
+    scripts.apply(connection);
   }
 
   @Override

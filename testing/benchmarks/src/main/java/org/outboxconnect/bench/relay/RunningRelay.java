@@ -24,6 +24,7 @@ public final class RunningRelay implements Workload {
   private final EventWriters writers;
   private final TopicReader reader;
   private int written;
+  private long startUpNanos;
 
   /**
    * Writes a first event and waits until it has arrived.
@@ -121,18 +122,16 @@ public final class RunningRelay implements Workload {
       throws Exception {
     SlotSide slotSide = (SlotSide) side;
     Slots slots = new Slots(stack.postgres());
-    long startUpNanos = startUpNanos();
+    if (startUpNanos == 0) {
+      measureStartUp();
+    }
     stop();
     slots.checkpoint();
     if (shape == Shape.LOST_SLOT) {
       slotSide.dropSlot(stack.postgres());
     }
-    if (shape == Shape.BATCHED) {
-      writers.backlog(written, backlog);
-    } else {
-      OrderBacklog.write(
-          stack.postgres().dataSource(side.database()), slotSide, name, written, backlog);
-    }
+    OrderBacklog.write(
+        stack.postgres().dataSource(side.database()), slotSide, shape, name, written, backlog);
     written += backlog;
     String endLsn = slots.flushedLsn();
 
@@ -156,16 +155,18 @@ public final class RunningRelay implements Workload {
         (end - start) / 1e9);
   }
 
-  /** Measures how long a resumed relay takes to deliver a backlog of one event. */
-  private long startUpNanos() throws Exception {
+  /**
+   * Measures how long a resumed relay takes to deliver a backlog of one event. All later timed
+   * drains of this relay omit that time.
+   */
+  public void measureStartUp() throws Exception {
     stop();
     writers.backlog(written++, 1);
     long resumed = System.nanoTime();
     control.resume();
     reader.readUntil(written, START_TIMEOUT, sequence -> {});
-    long nanos = System.nanoTime() - resumed;
+    startUpNanos = System.nanoTime() - resumed;
     side.awaitDeletes(stack.postgres());
-    return nanos;
   }
 
   /** The process that relays. */

@@ -40,11 +40,13 @@ class BenchmarkPageTest {
     StoredRun run =
         StoredRun.parse(
             List.of(
-                "# today", "FIGURE ours_drain 500 1 900 5 x", "FIGURE bare_drain 1000 1 2000 5 x"));
+                "# today",
+                "FIGURE ours_single_drain 500 1 900 5 x",
+                "FIGURE debezium_single_drain 1000 1 2000 5 x"));
 
     assertThat(DrainChart.svg(run))
         .containsSubsequence(
-            "outbox-cdc.json", "width=\"210\"", "Bare loop", "width=\"420\"", "1,000");
+            "Outbox Connect", "width=\"170\"", "Debezium", "width=\"340\"", "1,000");
   }
 
   @Test

@@ -1,0 +1,62 @@
+package org.outboxconnect.bench.pipeline;
+
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import org.outboxconnect.bench.relay.RunningRelay;
+
+/** Compares our latency and PostgreSQL's cost at a steady rate with those of the newest release. */
+public final class ReleaseProfile {
+
+  private static final int PER_SECOND = 500;
+  private static final int WARM_UP_EVENTS = 40 * PER_SECOND;
+  private static final int EVENTS = 5 * PER_SECOND;
+
+  private record Turn(double p50Millis, LiveDatabase.Cost cost) {}
+
+  private ReleaseProfile() {}
+
+  /** Each side has servers of its own, so the other one only idles during a turn. */
+  public static void print(Path root, int pairs) throws Exception {
+    try (Contenders contenders = new Contenders(root, Map.of(), System.err)) {
+      contenders.measure(
+          Contender.OURS,
+          ours ->
+              contenders.measure(
+                  Contender.RELEASED,
+                  released -> {
+                    ours.warmUp(WARM_UP_EVENTS, PER_SECOND);
+                    released.warmUp(WARM_UP_EVENTS, PER_SECOND);
+                    for (int pair = 1; pair <= pairs; pair++) {
+                      print(
+                          pair,
+                          turn(contenders, Contender.OURS, ours),
+                          turn(contenders, Contender.RELEASED, released));
+                    }
+                    return pairs;
+                  }));
+    }
+  }
+
+  private static Turn turn(Contenders contenders, Contender contender, RunningRelay relay)
+      throws Exception {
+    try (LiveDatabase database = contenders.openDatabase(contender)) {
+      database.awaitDeletes();
+      LiveDatabase.Clock clock = database.startClock();
+      double p50 =
+          contenders.profiledLatency(contender, relay, EVENTS, PER_SECOND).percentileMillis(50);
+      database.awaitDeletes();
+      return new Turn(p50, clock.stop());
+    }
+  }
+
+  private static void print(int pair, Turn ours, Turn released) {
+    System.out.printf(
+        Locale.ROOT,
+        "PAIR  %d ours / released: p50 latency %.2f, PostgreSQL's CPU time %.2f, WAL %.3f%n",
+        pair,
+        ours.p50Millis / released.p50Millis,
+        ours.cost.cpuMicros() / released.cost.cpuMicros(),
+        (double) ours.cost.walBytes() / released.cost.walBytes());
+  }
+}
