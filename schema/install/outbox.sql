@@ -5936,14 +5936,14 @@ COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part o
 
 -- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
 -- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
--- only make the answer false.
+-- only make the answer false. A partition's triggers may be newer if they were created with it.
 CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND bool_and(tgenabled = 'A')
-     AND count(*) FILTER (WHERE tgrelid = outbox AND age(pg_trigger.xmin) > age(s.catalog_xmin)) = 4
-  FROM pg_trigger, pg_replication_slots AS s
+  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND count(*) FILTER (WHERE tgrelid = outbox) = 4
+     AND bool_and(tgenabled = 'A' AND (age(pg_trigger.xmin) > age(s.catalog_xmin) OR pg_trigger.xmin = pg_inherits.xmin) IS TRUE)
+  FROM pg_trigger LEFT JOIN pg_inherits ON inhrelid = tgrelid, pg_replication_slots AS s
   WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
     AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
 $function$;
@@ -9089,7 +9089,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
--- are parallel. The function does nothing unless the slot is the registered one.
+-- are parallel, but "transaction_ids" is empty if no row has come through the slot. The function does nothing unless the
+-- slot is the registered one.
 --
 -- The slot can deliver a transaction before other sessions see it, for example while its commit waits for a synchronous
 -- standby. Its rows cannot be found yet, so they are recorded in outbox_unsettled, together with the transaction's ID. The
@@ -9501,10 +9502,11 @@ COMMENT ON FUNCTION outbox_settle_rows(regclass, bigint[], uuid[]) IS
 -- Deletes or marks the given rows, and returns those that stay pending, with the reason. It leaves out the rows of held
 -- events, because those events have not reached Kafka.
 --
--- Usually all rows are transient and free, so the function first tries a plain DELETE if the first row is transient. For
--- the remaining rows, it runs a DELETE or UPDATE only if it has found a row of that kind. Such a statement would run the
--- user's statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has
--- only the SQLSTATE, because a trigger's message could quote a payload.
+-- Usually all rows are free, of one kind, and given in the order of their positions. So the function first tries one plain
+-- statement for the first row's kind, which finds each ID by a binary search. For the remaining rows, it runs a DELETE or
+-- UPDATE only if it has found a row of that kind. Such a statement would run the user's statement triggers even if it changed
+-- no row. If a statement fails, the rows count as kept, and the reason has only the SQLSTATE, because a trigger's message
+-- could quote a payload.
 --
 -- The connector makes deferred triggers immediate before its call. This function must not do that, because the caller's own
 -- deferred triggers would then run with the owner's privileges.
@@ -9518,8 +9520,12 @@ AS $function$
 DECLARE
   -- IS TRUE keeps the planner from choosing a join, whose plan could read all pending rows.
   has_key CONSTANT text := '((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
-  is_given CONSTANT text := 'published_at IS NULL AND position = ANY ($1) AND ' || has_key
+  -- The subquery spares the planner an estimate for each position.
+  is_candidate CONSTANT text := 'published_at IS NULL AND position = ANY ((SELECT $1)::bigint[])'
     || CASE WHEN pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN ' AND NOT ' || outbox_home.outbox_held_condition(outbox) ELSE '' END;
+  is_given CONSTANT text := is_candidate || ' AND ' || has_key;
+  is_given_in_order CONSTANT text := is_candidate
+    || ' AND (position = $1[width_bucket(position, $1)] AND id = $2[width_bucket(position, $1)]) IS TRUE';
   find CONSTANT text := format(
     'SELECT array_agg(position), array_agg(id), array_agg(coalesce(first_position, position)), bool_or(transient), bool_or(transient IS NOT TRUE)
      FROM %s AS event WHERE %s', outbox, is_given);
@@ -9535,18 +9541,22 @@ DECLARE
     outbox, is_given, has_key);
   has_transient boolean;
   has_retained boolean;
-  deleted bigint;
+  settled bigint;
 BEGIN
   BEGIN
-    EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
+    EXECUTE format('SELECT transient IS TRUE FROM %s WHERE id = $1 AND published_at IS NULL', outbox) INTO has_transient USING ids[1];
+    PERFORM set_config('outbox.marking', 'on', true);
     IF has_transient THEN
-      PERFORM set_config('outbox.marking', 'on', true);
-      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
-      GET DIAGNOSTICS deleted = ROW_COUNT;
-      PERFORM set_config('outbox.marking', '', true);
-      IF deleted = cardinality(ids) THEN
-        RETURN;
-      END IF;
+      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given_in_order) USING positions, ids;
+      GET DIAGNOSTICS settled = ROW_COUNT;
+    ELSIF NOT has_transient THEN
+      EXECUTE format(
+        'WITH marked AS (UPDATE %s AS event SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s RETURNING published_at)
+         SELECT count(published_at) FROM marked', outbox, is_given_in_order) INTO settled USING positions, ids;
+    END IF;
+    PERFORM set_config('outbox.marking', '', true);
+    IF settled = cardinality(ids) THEN
+      RETURN;
     END IF;
   EXCEPTION WHEN OTHERS THEN
     NULL; -- The following statements skip locked rows, and report any other error.

@@ -89,14 +89,14 @@ COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part o
 
 -- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
 -- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
--- only make the answer false.
+-- only make the answer false. A partition's triggers may be newer if they were created with it.
 CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND bool_and(tgenabled = 'A')
-     AND count(*) FILTER (WHERE tgrelid = outbox AND age(pg_trigger.xmin) > age(s.catalog_xmin)) = 4
-  FROM pg_trigger, pg_replication_slots AS s
+  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND count(*) FILTER (WHERE tgrelid = outbox) = 4
+     AND bool_and(tgenabled = 'A' AND (age(pg_trigger.xmin) > age(s.catalog_xmin) OR pg_trigger.xmin = pg_inherits.xmin) IS TRUE)
+  FROM pg_trigger LEFT JOIN pg_inherits ON inhrelid = tgrelid, pg_replication_slots AS s
   WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
     AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
 $function$;

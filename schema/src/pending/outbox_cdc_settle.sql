@@ -1,5 +1,6 @@
 -- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
--- are parallel. The function does nothing unless the slot is the registered one.
+-- are parallel, but "transaction_ids" is empty if no row has come through the slot. The function does nothing unless the
+-- slot is the registered one.
 --
 -- The slot can deliver a transaction before other sessions see it, for example while its commit waits for a synchronous
 -- standby. Its rows cannot be found yet, so they are recorded in outbox_unsettled, together with the transaction's ID. The

@@ -17,10 +17,11 @@ COMMENT ON FUNCTION outbox_settle_rows(regclass, bigint[], uuid[]) IS
 -- Deletes or marks the given rows, and returns those that stay pending, with the reason. It leaves out the rows of held
 -- events, because those events have not reached Kafka.
 --
--- Usually all rows are transient and free, so the function first tries a plain DELETE if the first row is transient. For
--- the remaining rows, it runs a DELETE or UPDATE only if it has found a row of that kind. Such a statement would run the
--- user's statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has
--- only the SQLSTATE, because a trigger's message could quote a payload.
+-- Usually all rows are free, of one kind, and given in the order of their positions. So the function first tries one plain
+-- statement for the first row's kind, which finds each ID by a binary search. For the remaining rows, it runs a DELETE or
+-- UPDATE only if it has found a row of that kind. Such a statement would run the user's statement triggers even if it changed
+-- no row. If a statement fails, the rows count as kept, and the reason has only the SQLSTATE, because a trigger's message
+-- could quote a payload.
 --
 -- The connector makes deferred triggers immediate before its call. This function must not do that, because the caller's own
 -- deferred triggers would then run with the owner's privileges.
@@ -34,8 +35,12 @@ AS $function$
 DECLARE
   -- IS TRUE keeps the planner from choosing a join, whose plan could read all pending rows.
   has_key CONSTANT text := '((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
-  is_given CONSTANT text := 'published_at IS NULL AND position = ANY ($1) AND ' || has_key
+  -- The subquery spares the planner an estimate for each position.
+  is_candidate CONSTANT text := 'published_at IS NULL AND position = ANY ((SELECT $1)::bigint[])'
     || CASE WHEN pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN ' AND NOT ' || outbox_home.outbox_held_condition(outbox) ELSE '' END;
+  is_given CONSTANT text := is_candidate || ' AND ' || has_key;
+  is_given_in_order CONSTANT text := is_candidate
+    || ' AND (position = $1[width_bucket(position, $1)] AND id = $2[width_bucket(position, $1)]) IS TRUE';
   find CONSTANT text := format(
     'SELECT array_agg(position), array_agg(id), array_agg(coalesce(first_position, position)), bool_or(transient), bool_or(transient IS NOT TRUE)
      FROM %s AS event WHERE %s', outbox, is_given);
@@ -51,18 +56,22 @@ DECLARE
     outbox, is_given, has_key);
   has_transient boolean;
   has_retained boolean;
-  deleted bigint;
+  settled bigint;
 BEGIN
   BEGIN
-    EXECUTE format('SELECT transient FROM %s WHERE id = $1', outbox) INTO has_transient USING ids[1];
+    EXECUTE format('SELECT transient IS TRUE FROM %s WHERE id = $1 AND published_at IS NULL', outbox) INTO has_transient USING ids[1];
+    PERFORM set_config('outbox.marking', 'on', true);
     IF has_transient THEN
-      PERFORM set_config('outbox.marking', 'on', true);
-      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given) USING positions, ids;
-      GET DIAGNOSTICS deleted = ROW_COUNT;
-      PERFORM set_config('outbox.marking', '', true);
-      IF deleted = cardinality(ids) THEN
-        RETURN;
-      END IF;
+      EXECUTE format('DELETE FROM %s AS event WHERE transient AND %s', outbox, is_given_in_order) USING positions, ids;
+      GET DIAGNOSTICS settled = ROW_COUNT;
+    ELSIF NOT has_transient THEN
+      EXECUTE format(
+        'WITH marked AS (UPDATE %s AS event SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s RETURNING published_at)
+         SELECT count(published_at) FROM marked', outbox, is_given_in_order) INTO settled USING positions, ids;
+    END IF;
+    PERFORM set_config('outbox.marking', '', true);
+    IF settled = cardinality(ids) THEN
+      RETURN;
     END IF;
   EXCEPTION WHEN OTHERS THEN
     NULL; -- The following statements skip locked rows, and report any other error.

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Reads the configuration and deployment files of the repository. */
-final class ShippedFiles {
+public final class ShippedFiles {
 
   private static final Path ROOT = Path.of(System.getProperty("outbox.root"));
 
@@ -43,7 +43,7 @@ final class ShippedFiles {
   }
 
   /** The keys of the connector JSON in the order of the file. */
-  static Map<String, String> connectorConfig() throws IOException {
+  public static Map<String, String> connectorConfig() throws IOException {
     return connectorConfig("outbox-cdc.json");
   }
 

@@ -87,7 +87,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       (unchanged), \
       `trace-contexts-dropped-total` (the tag `part` names the invalid header, \
       `traceparent` or `tracestate`) and `tracestate-members-dropped-total` (duplicate keys or \
-      excess length).
+      excess length). They omit the events whose records `OutboxCdcSource` [builds \
+      itself](../operations/slot-recovery.md#a-backlog).
       """;
 
   static final ConfigDef CONFIG_DEF = HeaderSelection.addTo(new ConfigDef());

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -45,7 +44,6 @@ public final class CdcTask extends SourceTask {
 
   private final WorkerSetup worker = new WorkerSetup();
   private final Progress progress = new Progress();
-  private final Linger linger = new Linger(Duration.ofMillis(10));
 
   private CdcConfig config;
   private volatile @Nullable Delivery delivery;
@@ -118,15 +116,12 @@ public final class CdcTask extends SourceTask {
 
   @Override
   public synchronized List<SourceRecord> poll() throws InterruptedException {
-    List<SourceRecord> records = requireNonNull(delivery).poll();
-    linger.polled(records.size());
-    return records;
+    return requireNonNull(delivery).poll();
   }
 
   @Override
   public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
     requireNonNull(delivery).commitRecord(record, metadata);
-    linger.reported();
   }
 
   @Override

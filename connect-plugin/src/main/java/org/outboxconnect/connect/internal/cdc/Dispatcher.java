@@ -31,7 +31,7 @@ final class Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
 
   private static final int LARGE_BATCH = 1_000;
-  private static final int MAX_LARGE_BATCHES = 4;
+  private static final int MAX_IN_LARGE_BATCHES = 8_000;
 
   private final Deque<Receipt> large = new ArrayDeque<>();
   private final TaskServices services;
@@ -81,7 +81,7 @@ final class Dispatcher {
     while (!large.isEmpty() && large.getFirst().isBatchAcknowledged()) {
       large.removeFirst();
     }
-    if (large.size() >= MAX_LARGE_BATCHES) {
+    if (large.stream().mapToInt(batch -> batch.records().size()).sum() >= MAX_IN_LARGE_BATCHES) {
       var unused = large.removeFirst().awaitBatch(services.ticker().blockFor(50));
     }
   }

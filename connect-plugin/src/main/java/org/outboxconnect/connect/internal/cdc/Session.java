@@ -71,6 +71,7 @@ final class Session extends StreamingSession {
   private final CdcStore store;
   private final Heartbeats heartbeats;
   private final BackgroundJob repairs;
+  private final BackgroundJob reading;
   private final Bypass bypass;
   private final long startNanos;
   private volatile State state;
@@ -129,6 +130,7 @@ final class Session extends StreamingSession {
     this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
     this.startNanos = services.ticker().nanos();
     this.repairs = background("repair");
+    this.reading = background("read");
     this.bypass = new Bypass(baselines, store, config, services.ticker());
   }
 
@@ -183,22 +185,8 @@ final class Session extends StreamingSession {
    * Returns the stored offset, unless resuming at that offset could lose or reorder the events in
    * {@code outbox_held}. If the offset is ignored, the result is {@link Position#NONE}.
    *
-   * <p>If events have been added to the table since the offset was created, the table may have the
-   * wrong order. Suppose that events A and B of one aggregate are held, and that the offset lies
-   * after B:
-   *
-   * <ol>
-   *   <li>An earlier session resumes at a position before A.
-   *   <li>The slot redelivers A. A held event that is redelivered moves to the end of the table, so
-   *       A moves behind B.
-   *   <li>That session ends before the slot has redelivered B.
-   * </ol>
-   *
-   * <p>Resuming at the offset would skip B, and leave A behind B. This method therefore ignores the
-   * offset. The slot then redelivers both events, which restores their order.
-   *
-   * <p>With exactly-once delivery, a session resumes at the stored offset and not before it. Step 1
-   * then cannot happen, so the offset is kept.
+   * <p>With exactly-once delivery, a session never resumes before the stored offset. So the
+   * reordering that {@link HeldSince#APPENDED} describes cannot happen, and the offset is kept.
    */
   private Position unlessHeldEventsDiffer(Position offset, Slot slot) throws SQLException {
     if (offset.isEmpty() || !offset.isFrom(config)) {
@@ -221,6 +209,9 @@ final class Session extends StreamingSession {
   List<SourceRecord> next() throws SQLException, InterruptedException {
     TableThenSlot source = requireNonNull(records);
     repairs.throwIfFailed();
+    if (lastHeartbeat != null && state == State.DRAINING) {
+      var unused = lastHeartbeat.awaitBatch(services.ticker().blockFor(50));
+    }
     if (lastHeartbeat != null && lastHeartbeat.isAcknowledgedWithHeartbeats()) {
       lastHeartbeat = null;
       tablesAreDelivered();
@@ -243,10 +234,10 @@ final class Session extends StreamingSession {
     } else if (state == State.DRAINING) {
       Drain finished = drain;
       repairs.request(() -> {
-        requireNonNull(dispatcher).settleNow(); // The session's end would roll back a running call.
         if (finished != null) {
           finished.advanceSlot();
         }
+        requireNonNull(dispatcher).settleNow(); // The session's end would roll back a running call.
         throw new PlannedEnd("The backlog is delivered");
       });
     } else if (services.ticker().nanos() - startNanos >= progress.obstacle.rest().toNanos()
@@ -273,6 +264,7 @@ final class Session extends StreamingSession {
       heartbeats.sent(polled, receipt);
     }
     requireNonNull(dispatcher).sent(polled, receipt);
+    requireNonNull(records).readAheadAfter(polled, step -> reading.request(step::run));
   }
 
   private void repair() {
@@ -433,6 +425,7 @@ final class Session extends StreamingSession {
   @Override
   void stop() {
     repairs.close();
+    reading.close();
     if (dispatcher != null) {
       dispatcher.stop();
     }

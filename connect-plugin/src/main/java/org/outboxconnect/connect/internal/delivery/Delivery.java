@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,7 @@ public final class Delivery {
   private final boolean resumes;
 
   private final Deliveries deliveries = new Deliveries();
+  private final Linger linger = new Linger(Duration.ofMillis(10));
   private final Supervisor supervisor;
   private final SendGate gate;
   private final TopicWatch topics;
@@ -305,7 +307,9 @@ public final class Delivery {
     // event that Connect handled last is then still current on this thread, so end that context.
     WriterTrace.leave();
     try (Scope untraced = JavaAgent.untraced()) {
-      return nextRecords();
+      List<SourceRecord> records = nextRecords();
+      linger.polled(records.size());
+      return records;
     }
   }
 
@@ -341,7 +345,10 @@ public final class Delivery {
       // Only a record that is still in flight is handled here. If a record is not in flight, an SMT
       // has dropped it, and nextRecords has already reported that.
       sending.unsent(record);
+    } else {
+      return;
     }
+    linger.reported();
   }
 
   private void acknowledged(SourceRecord record, RecordMetadata metadata) {

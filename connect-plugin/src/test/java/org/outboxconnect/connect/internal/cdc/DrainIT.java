@@ -97,6 +97,33 @@ class DrainIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DROP TABLE late",
+        "TRUNCATE late",
+        "ALTER TABLE late DISABLE TRIGGER outbox_removed_by_update; UPDATE late SET published_at = now();"
+            + " ALTER TABLE late ENABLE ALWAYS TRIGGER outbox_removed_by_update"
+      })
+  void should_not_skip_the_event_of_a_partition_that_is_newer_than_the_slot(String removal)
+      throws Exception {
+    database.dropSlots(); // A new slot would inherit their age, which precedes the triggers.
+    database.run("SELECT outbox_create_partitioned('public', 'daily', 1, 'daily', 'daily')");
+    database.install("SET outbox.table_name = daily");
+    database.run(
+        "CREATE TABLE late PARTITION OF daily FOR VALUES FROM ('2100-01-01') TO ('2100-01-02')",
+        "INSERT INTO daily (id, aggregate_type, aggregate_id, event_type, payload, created_at)"
+            + " VALUES (gen_random_uuid(), 'order', 'b', 'E', '0', '2100-01-01 12:00')",
+        removal);
+    database.write("daily_append", 1, BACKLOG);
+
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(database.settings("slot.name", "daily", "publication.name", "daily"))) {
+      assertThat(task.await(BACKLOG + 1).stream().sorted()).isEqualTo(range(0, BACKLOG));
+      assertThat(fromTable(task)).isEqualTo(removal.startsWith("ALTER") ? 0 : BACKLOG);
+    }
+  }
+
   @Test
   void should_not_skip_a_removal_that_commits_during_the_drain() throws Exception {
     try (Connection direct = database.connect()) {

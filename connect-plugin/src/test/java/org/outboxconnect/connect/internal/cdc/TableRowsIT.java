@@ -177,8 +177,8 @@ class TableRowsIT {
 
     PendingStore.Page<PendingStore.Stored> page = readFirstPage();
 
-    assertThat(page.until()).isEqualTo(104);
-    assertThat(page.rows()).hasSize(104);
+    assertThat(page.until()).isEqualTo(105);
+    assertThat(page.rows()).hasSize(105);
   }
 
   @Test

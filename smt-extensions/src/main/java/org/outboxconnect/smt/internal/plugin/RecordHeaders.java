@@ -38,7 +38,11 @@ public record RecordHeaders(Headers headers) implements PriorHeaders {
    * applied to a record again.
    */
   public Headers with(HeaderSet set) {
-    Headers result = new ConnectHeaders();
+    return addTo(new ConnectHeaders(), set);
+  }
+
+  /** Adds what {@link #with} would return to other headers, and returns those. */
+  public Headers addTo(Headers result, HeaderSet set) {
     for (Header header : headers) {
       if (!set.replaces(header.key())) {
         result.add(header);

@@ -1,10 +1,11 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
 import static java.util.Objects.requireNonNull;
-import static org.outboxconnect.connect.internal.cdc.change.ChangeInspector.field;
 import static org.outboxconnect.connect.internal.delivery.gate.EventInspector.sizeOf;
 
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.header.ConnectHeaders;
+import org.apache.kafka.connect.header.Headers;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
@@ -14,14 +15,15 @@ import org.outboxconnect.records.internal.header.CloudEvents;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.SendTimes;
+import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
-import org.outboxconnect.smt.internal.row.CapturedRow;
 
 /**
  * The record of an outbox's row, whether it comes from the slot, the table or the held events. Its
- * value is a change event in Debezium's format, as the SMTs expect it. What the relay itself needs
- * is computed once, before any SMT can change the row. No SMT has validated the row yet, so a
- * column can be missing or malformed.
+ * value is a change event in Debezium's format, as the SMTs expect it, unless {@link
+ * FinishedRecords} has done their work. What the relay itself needs is computed once, before any
+ * SMT can change the row. No SMT has validated the row yet, so a column can be missing or
+ * malformed.
  */
 public final class CdcEvent extends SourceRecord {
 
@@ -34,7 +36,8 @@ public final class CdcEvent extends SourceRecord {
 
   private final Source source;
   private final String outbox;
-  private final @Nullable CapturedRow row;
+  private final @Nullable OutboxRow row;
+  private final Headers notes;
   private final @Nullable RowKey rowKey;
   private final boolean isTransient;
   private final PayloadFormat format;
@@ -60,57 +63,81 @@ public final class CdcEvent extends SourceRecord {
   /** When the timestamp of the {@link #original} expires; see {@link SendTimes}. */
   final long expiry;
 
+  /** Creates the event of a change event. */
   CdcEvent(SourceRecord change, String outbox, Source source, EventSettings settings) {
+    this(
+        change,
+        outbox,
+        source,
+        settings.tables.insertedBy(change).orElse(null),
+        EventColumns.of(change.value(), settings),
+        change.headers(),
+        settings);
+  }
+
+  /** Creates the event of a finished record, to which the caller then adds the headers. */
+  CdcEvent(SourceRecord finished, StoredRow row, EventSettings settings) {
+    this(
+        finished,
+        row.table().outbox(),
+        Source.TABLE,
+        row,
+        row.columns(),
+        new ConnectHeaders(),
+        settings);
+  }
+
+  private CdcEvent(
+      SourceRecord record,
+      String outbox,
+      Source source,
+      @Nullable OutboxRow row,
+      EventColumns columns,
+      Headers notes,
+      EventSettings settings) {
     super(
-        change.sourcePartition(),
-        change.sourceOffset(),
-        change.topic(),
-        change.kafkaPartition(),
-        change.keySchema(),
-        change.key(),
-        change.valueSchema(),
-        change.value(),
-        change.timestamp(),
-        change.headers());
-    Object columns = field(change.value(), "after");
+        record.sourcePartition(),
+        record.sourceOffset(),
+        record.topic(),
+        record.kafkaPartition(),
+        record.keySchema(),
+        record.key(),
+        record.valueSchema(),
+        record.value(),
+        record.timestamp(),
+        record.headers());
     this.source = source;
     this.outbox = outbox;
-    this.row = settings.tables.insertedBy(change).orElse(null);
-    this.id = field(columns, "id");
-    this.aggregateType = field(columns, "aggregate_type");
-    this.aggregateId = field(columns, "aggregate_id");
-    this.keyColumn = field(columns, settings.keyColumn);
-    this.isTransient = Boolean.TRUE.equals(field(columns, "transient"));
+    this.row = row;
+    this.notes = notes;
+    this.id = columns.id();
+    this.aggregateType = columns.aggregateType();
+    this.aggregateId = columns.aggregateId();
+    this.keyColumn = columns.key();
+    this.isTransient = columns.isTransient();
+    Long position = columns.position();
     this.rowKey =
-        source != Source.HELD
-                && id instanceof String uuid
-                && field(columns, "position") instanceof Long position
-                && hasUuid((Struct) requireNonNull(columns))
+        source != Source.HELD && id instanceof String uuid && position != null
             ? new RowKey(outbox, position, uuid)
             : null;
 
-    Object payload = field(columns, "payload");
-    String headers = field(columns, "headers") instanceof String text ? text : null;
-    this.format = HeaderSet.formatOf(headers);
+    Object payload = columns.payload();
+    this.format = HeaderSet.formatOf(columns.headers());
     this.isCarried = format == PayloadFormat.JSON || settings.carriesBytes;
     Envelope envelope =
         isCarried && payload instanceof String text ? Envelopes.read(format, text) : null;
     this.original = envelope == null ? null : envelope.original();
-    this.expiry = settings.sendTimes.expiry(original, headers);
+    this.expiry = settings.sendTimes.expiry(original, columns.headers());
     this.destination =
-        envelope == null ? settings.topicOf(columns, change.topic()) : envelope.topic();
+        envelope == null ? settings.topicOf(columns.route(), record.topic()) : envelope.topic();
     this.size =
         (envelope == null ? format.valueBytes(sizeOf(payload)) : envelope.size())
             + sizeOf(aggregateId)
-            + sizeOf(field(columns, "event_type"))
-            + sizeOf(headers);
+            + sizeOf(columns.eventType())
+            + sizeOf(columns.headers());
     if (isCarried) {
       addNotes(settings.cloudEventsSource);
     }
-  }
-
-  private static boolean hasUuid(Struct columns) {
-    return "io.debezium.data.Uuid".equals(columns.schema().field("id").schema().name());
   }
 
   /**
@@ -118,12 +145,12 @@ public final class CdcEvent extends SourceRecord {
    * to measure the headers of {@code OutboxHeaders}, whose settings it cannot see.
    */
   private void addNotes(String cloudEventsSource) {
-    PayloadMarker.addTo(headers(), format);
+    PayloadMarker.addTo(notes, format);
     if (expiry != SendTimes.NEVER) {
-      headers().addString(SendTimes.EXPIRY_NOTE, Long.toString(expiry));
+      notes.addString(SendTimes.EXPIRY_NOTE, Long.toString(expiry));
     }
     if (!cloudEventsSource.isEmpty()) {
-      headers().addString(CloudEvents.SOURCE, cloudEventsSource);
+      notes.addString(CloudEvents.SOURCE, cloudEventsSource);
     }
   }
 
@@ -141,8 +168,20 @@ public final class CdcEvent extends SourceRecord {
   }
 
   /** The inserted row, of an event that {@link #insertOf} returns. */
-  public CapturedRow row() {
+  public OutboxRow row() {
     return requireNonNull(row);
+  }
+
+  /** All columns of the inserted row, as Debezium's change event has them. */
+  public Struct columns() {
+    return row instanceof StoredRow stored
+        ? stored.toStruct()
+        : ((Struct) value()).getStruct("after");
+  }
+
+  /** The headers that the record has before those of its row are added. */
+  public Headers notes() {
+    return notes;
   }
 
   public Source source() {

@@ -59,7 +59,8 @@ public final class ChangeEvents {
       String outbox,
       List<ColumnType> types,
       String topic,
-      Schema envelope) {}
+      Schema envelope,
+      StoredRow.Layout layout) {}
 
   private final Map<String, String> partition;
   private final String topicPrefix;
@@ -67,6 +68,7 @@ public final class ChangeEvents {
   private final String database;
   private final CdcConfig config;
   private final EventSettings settings;
+  private final @Nullable FinishedRecords finished;
 
   public ChangeEvents(CdcConfig config) {
     this.partition = config.sourcePartition();
@@ -75,6 +77,7 @@ public final class ChangeEvents {
     this.database = config.database();
     this.config = config;
     this.settings = new EventSettings(config);
+    this.finished = FinishedRecords.of(config, settings);
   }
 
   /**
@@ -111,7 +114,8 @@ public final class ChangeEvents {
             .field("op", Schema.STRING_SCHEMA)
             .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
             .build();
-    return new Table(schema, name, schema + "." + name, types, topic, envelope);
+    return new Table(
+        schema, name, schema + "." + name, types, topic, envelope, new StoredRow.Layout(row));
   }
 
   /** Returns the event of a change that the slot has streamed from this outbox. */
@@ -125,12 +129,11 @@ public final class ChangeEvents {
    */
   public CdcEvent storedRow(
       Table table, @Nullable Object[] values, Position previous, CdcEvent.Source from) {
-    Field after = table.envelope.field("after");
-    List<Field> columns = after.schema().fields();
-    Struct row = new CheckedStruct(after.schema());
-    for (int i = 0; i < values.length; i++) {
-      if (values[i] != null) {
-        row.put(columns.get(i), values[i]);
+    StoredRow row = new StoredRow(table, values);
+    if (finished != null && from == CdcEvent.Source.TABLE) {
+      CdcEvent event = finished.eventOf(row, previous);
+      if (event != null) {
+        return event;
       }
     }
     long millis = System.currentTimeMillis();
@@ -144,7 +147,7 @@ public final class ChangeEvents {
             .put("table", table.name);
     Struct change =
         new Struct(table.envelope)
-            .put(after, row)
+            .put("after", row.toStruct())
             .put("op", "c")
             .put("source", source)
             .put("ts_ms", millis);

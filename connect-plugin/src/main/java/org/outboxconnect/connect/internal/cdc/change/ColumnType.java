@@ -1,8 +1,8 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
 import java.nio.ByteBuffer;
-import java.sql.ResultSet;
-import java.sql.SQLException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.UUID;
@@ -36,6 +36,9 @@ public enum ColumnType {
 
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
   private static final String UTC = "+00";
+
+  /** The byte that precedes the text of a binary {@code jsonb} value, but not of {@code json}. */
+  private static final byte JSONB_VERSION = 1;
 
   private static final Pattern QUOTED = Pattern.compile("'((?:[^']++|'')*+)'");
   private static final Pattern COMPUTED =
@@ -160,16 +163,35 @@ public enum ColumnType {
     return new String(iso);
   }
 
-  /** Reads a column of a query's result. The query must convert a timestamp to text. */
-  public @Nullable Object read(ResultSet row, int column) throws SQLException {
+  /** Whether a query must convert the column to text for {@link #read}. */
+  public boolean isReadAsText() {
+    return this == TIMESTAMPTZ || this == OTHER;
+  }
+
+  /** Reads the next column from a row of a binary {@code COPY}. */
+  public @Nullable Object read(ByteBuffer row) {
+    int length = row.getInt();
+    if (length < 0) {
+      return null;
+    }
+    int start = row.position();
+    int end = start + length;
+    row.position(end);
     return switch (this) {
-      case TEXT, UUID, JSON, OTHER -> row.getString(column);
-      case TIMESTAMPTZ -> {
-        String text = row.getString(column);
-        yield text == null ? null : isoTime(text);
-      }
-      case SMALLINT -> row.getObject(column, Short.class);
-      case BOOLEAN, INTEGER, BIGINT, BYTEA -> row.getObject(column);
+      case TEXT, OTHER -> text(row, start, end);
+      case JSON -> text(row, row.get(start) == JSONB_VERSION ? start + 1 : start, end);
+      case UUID ->
+          new java.util.UUID(row.getLong(start), row.getLong(start + Long.BYTES)).toString();
+      case TIMESTAMPTZ -> isoTime(text(row, start, end));
+      case BOOLEAN -> row.get(start) != 0;
+      case SMALLINT -> row.getShort(start);
+      case INTEGER -> row.getInt(start);
+      case BIGINT -> row.getLong(start);
+      case BYTEA -> Arrays.copyOfRange(row.array(), start, end);
     };
+  }
+
+  private static String text(ByteBuffer row, int start, int end) {
+    return new String(row.array(), start, end - start, StandardCharsets.UTF_8);
   }
 }

@@ -19,12 +19,12 @@ final class EventSettings {
 
   final OutboxTables tables = new OutboxTables();
   final String keyColumn;
+  final String routeColumn;
   final boolean carriesBytes;
   final String cloudEventsSource;
   final SendTimes sendTimes;
 
   private final ConnectorModel connector;
-  private final String routeColumn;
   private final Map<String, String> topicsByRoute = new ConcurrentHashMap<>();
 
   EventSettings(CdcConfig config) {
@@ -40,8 +40,7 @@ final class EventSettings {
   }
 
   /** Returns the topic of a row that does not name its own, or its table's if it has no route. */
-  String topicOf(@Nullable Object columns, String tableTopic) {
-    Object value = ChangeInspector.field(columns, routeColumn);
+  String topicOf(@Nullable Object value, String tableTopic) {
     if (value == null) {
       return ChangeInspector.name(tableTopic);
     }

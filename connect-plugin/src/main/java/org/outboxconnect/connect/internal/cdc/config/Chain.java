@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.connect.storage.StringConverter;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
@@ -20,6 +21,12 @@ public final class Chain {
   private static final String GUARD = "OutboxGuard";
   private static final String RECORD = "OutboxRecord";
   private static final List<String> ORDER = List.of(GUARD, HEADERS, ROUTER, RECORD);
+  private static final List<String> CLASSES =
+      List.of(
+          "org.outboxconnect.smt.OutboxGuard",
+          "org.outboxconnect.smt.OutboxHeaders",
+          "io.debezium.transforms.outbox.EventRouter",
+          "org.outboxconnect.smt.OutboxRecord");
 
   private final ConnectorModel connector;
   private final List<Plugin> smts;
@@ -34,11 +41,51 @@ public final class Chain {
    * It is empty if that SMT writes no CloudEvents headers.
    */
   public String cloudEventsSource() {
-    return smts.stream()
-        .filter(smt -> smt.type().equals(HEADERS))
+    return connector
+        .transform(HEADERS)
         .map(smt -> smt.setting(HeaderSelection.CLOUD_EVENTS_CONFIG, ""))
-        .findFirst()
         .orElse("");
+  }
+
+  /** The settings of {@code OutboxHeaders}, which the chain must have. */
+  public Map<String, String> headerSettings() {
+    return connector.transform(HEADERS).orElseThrow().settings();
+  }
+
+  /**
+   * Whether the SMTs and converters are those of the presets, so that the bytes of a record follow
+   * from its row, the names of the topics, and the settings of {@code OutboxHeaders}.
+   */
+  public boolean isPackaged() {
+    List<String> classes = smts.stream().map(smt -> smt.setting("type", "")).toList();
+    if (!classes.equals(CLASSES) && !classes.equals(CLASSES.subList(0, 3))) {
+      return false;
+    }
+    Map<String, String> router = smts.get(2).settings();
+    router.remove("route.topic.replacement");
+    return connector.parks()
+        && connector.isPredictable()
+        && connector.settings().entrySet().stream().noneMatch(Chain::isUnresolved)
+        && router.equals(
+            Map.of("table.field.event.key", "aggregate_id", "route.by.field", "aggregate_type"))
+        && isOnlyForInserts(smts.get(1))
+        && isOnlyForInserts(smts.get(2))
+        && connector.hasOutboxConverter()
+        && (connector.isOutboxConverter("key.converter") || isStringConverter("key.converter"))
+        && isStringConverter("header.converter");
+  }
+
+  private static boolean isUnresolved(Map.Entry<String, String> setting) {
+    return setting.getKey().startsWith(KEY) && ConnectorModel.isReference(setting.getValue());
+  }
+
+  private static boolean isOnlyForInserts(Plugin smt) {
+    return smt.predicate().setting("type", "").equals("org.outboxconnect.smt.IsOutboxInsert")
+        && !Boolean.parseBoolean(smt.setting("negate", ""));
+  }
+
+  private boolean isStringConverter(String key) {
+    return connector.setting(key, "").equals(StringConverter.class.getName());
   }
 
   public List<Problem> problems() {

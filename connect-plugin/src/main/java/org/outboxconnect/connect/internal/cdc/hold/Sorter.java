@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
@@ -155,6 +154,6 @@ final class Sorter {
         Triage.aggregateHash(event),
         event.destination(),
         hold.reason(),
-        columns.of(((Struct) event.value()).getStruct("after")));
+        columns.of(event.columns()));
   }
 }

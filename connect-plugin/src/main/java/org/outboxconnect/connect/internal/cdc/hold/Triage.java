@@ -109,7 +109,7 @@ public final class Triage {
       return Decision.park(Violation.NOT_CARRIED);
     }
     Violation violation =
-        rules.brokenBy(event.row(), event.format(), new RecordHeaders(event.headers()));
+        rules.brokenBy(event.row(), event.format(), new RecordHeaders(event.notes()));
     if (violation != null) {
       return Decision.park(violation);
     } else if (event.isTest()) {

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
@@ -94,9 +93,7 @@ final class TableRows {
   }
 
   private long[] unsettledPositions(long until) {
-    return unsettled.keys(baseline.outbox().plainName(), until).stream()
-        .mapToLong(RowKey::position)
-        .toArray();
+    return unsettled.positions(baseline.outbox().plainName(), until);
   }
 
   /** Whether the found rows would survive a crash and a failover. */

@@ -1,18 +1,19 @@
 package org.outboxconnect.connect.internal.cdc.pending;
 
-import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.connect.internal.cdc.pending.SuppliedChanges.eventsOf;
+import static org.outboxconnect.connect.internal.cdc.pending.SuppliedChanges.keysOf;
 
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.Executor;
+import java.util.stream.LongStream;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -78,10 +79,10 @@ public final class TableThenSlot implements Records {
   private final int backlogBatch;
 
   private final List<SourceRecord> buffer = new ArrayList<>();
-  private final Map<String, Baseline> baselineOf = new LinkedHashMap<>();
   private final Map<String, MissedRows> missed = new LinkedHashMap<>();
   private List<Baseline> baselines;
   private TablePass pass;
+  private SuppliedChanges supplied;
   private Step step;
   private Position previous;
   private boolean hasFoundRows;
@@ -116,11 +117,11 @@ public final class TableThenSlot implements Records {
   private void startAtBaselines() {
     baselines = bypass.baselines();
     pass = new TablePass(baselines, store, unsettled, ticker);
+    supplied = new SuppliedChanges(baselines, store, unsettled);
     step = Step.AWAIT_COMMITS;
     missed.clear();
     for (Baseline baseline : baselines) {
       String name = baseline.outbox().plainName();
-      baselineOf.put(name, baseline);
       if (!baseline.isInfinite()) {
         missed.put(name, new MissedRows(baseline, store, until -> read(name, until), ticker));
       }
@@ -181,6 +182,17 @@ public final class TableThenSlot implements Records {
     return changes;
   }
 
+  /**
+   * Reads the next page on another thread, if these records, which were just queued, are a page.
+   */
+  public void readAheadAfter(List<SourceRecord> queued, Executor thread) {
+    if (!queued.isEmpty()
+        && queued.get(0) instanceof CdcEvent event
+        && event.source() == CdcEvent.Source.TABLE) {
+      pass.readAhead(previous, thread);
+    }
+  }
+
   /** Whether all writers have ended that were open when the baselines came into use. */
   public boolean hasOutlivedFirstWriters() {
     return pass.hasOutlivedFirstWriters();
@@ -222,51 +234,13 @@ public final class TableThenSlot implements Records {
       streamedLsn = Math.max(streamedLsn, Position.of(change).lsn());
     }
     buffer.addAll(changes);
-    List<CdcEvent> delivered = provenByOffset(batch.delivered());
+    List<CdcEvent> delivered = supplied.provenByOffset(batch.delivered());
     unsettled.addAcknowledged(delivered);
     missed.forEach((name, rows) -> {
       rows.arrived(keysOf(eventsOf(name, delivered)));
       rows.arrived(keysOf(eventsOf(name, changes)));
     });
     bypass.lateness.polled(waitedNanos, streamedLsn);
-  }
-
-  /**
-   * Returns those events before the stored offset that Kafka has. The offset proves nothing about a
-   * row that the table supplies. Its event can have been held, and a restore can have undone that.
-   */
-  private List<CdcEvent> provenByOffset(List<CdcEvent> events) throws SQLException {
-    if (events.isEmpty()) {
-      return events;
-    }
-    Set<RowKey> unproven = new HashSet<>();
-    for (Baseline baseline : baselines) {
-      statesUpTo(baseline, events)
-          .forEach((key, state) -> {
-            if (state != PendingStore.RowState.IN_SLOT) {
-              unproven.add(key);
-            }
-          });
-    }
-    return events.stream().filter(event -> !unproven.contains(event.rowKey())).toList();
-  }
-
-  /** Looks up the rows of those changes whose first positions do not exceed a baseline. */
-  private Map<RowKey, PendingStore.RowState> statesUpTo(
-      Baseline baseline, List<? extends SourceRecord> changes) throws SQLException {
-    List<CdcEvent> events =
-        eventsOf(baseline.outbox().plainName(), changes).stream()
-            .filter(this::isUpToBaseline)
-            .toList();
-    Map<RowKey, PendingStore.RowState> stateOf = new HashMap<>();
-    if (!events.isEmpty()) {
-      List<PendingStore.RowState> states =
-          store.pendingRows().states(baseline.outbox(), keysOf(events));
-      for (int i = 0; i < events.size(); i++) {
-        stateOf.put(requireNonNull(events.get(i).rowKey()), states.get(i));
-      }
-    }
-    return stateOf;
   }
 
   /**
@@ -318,7 +292,7 @@ public final class TableThenSlot implements Records {
    */
   private boolean areCommitsVisible() throws SQLException {
     if (buffer.isEmpty()
-        || (pass.isFinished() && buffer.stream().noneMatch(this::isUpToBaseline))) {
+        || (pass.isFinished() && buffer.stream().noneMatch(supplied::isUpToBaseline))) {
       return true;
     }
     PendingStore.Snapshot snapshot = store.pendingRows().snapshot();
@@ -357,76 +331,21 @@ public final class TableThenSlot implements Records {
 
   private List<SourceRecord> take(int count) throws SQLException {
     List<SourceRecord> records = new ArrayList<>(buffer.subList(0, count));
-    Set<RowKey> supplied = new HashSet<>();
-    for (Baseline baseline : baselines) {
-      supplied.addAll(suppliedByTable(baseline, records));
-    }
+    supplied.removeFrom(records);
     buffer.subList(0, count).clear();
-    if (!supplied.isEmpty()) {
-      records.removeIf(record -> supplied.contains(CdcEvent.rowKeyOf(record)));
-    }
     if (!records.isEmpty()) {
       previous = Position.of(records.get(records.size() - 1));
     }
     return records;
   }
 
-  /**
-   * Returns the rows up to a baseline whose changes need not be sent. A row that is gone counts
-   * only if it was transient, because any other event may exist only in the WAL.
-   */
-  private List<RowKey> suppliedByTable(Baseline baseline, List<SourceRecord> changes)
-      throws SQLException {
-    String name = baseline.outbox().plainName();
-    List<CdcEvent> events = eventsOf(name, changes).stream().filter(this::isUpToBaseline).toList();
-    if (events.isEmpty()) {
-      return List.of();
-    }
-    // A row is settled before the task forgets it, so the task's own list has to be read first.
-    Set<RowKey> sent = Set.copyOf(unsettled.keys(name, baseline.position()));
-    Map<RowKey, PendingStore.RowState> states = statesUpTo(baseline, events);
-    return keysOf(
-        events.stream()
-            .filter(event ->
-                switch (requireNonNull(states.get(event.rowKey()))) {
-                  case DONE -> true;
-                  case HELD_FROM_SLOT, REMOVED -> false;
-                  case GONE -> event.isTransient();
-                  case IN_TABLE, IN_SLOT -> sent.contains(event.rowKey());
-                })
-            .toList());
-  }
-
-  private boolean isUpToBaseline(SourceRecord record) {
-    RowKey key = CdcEvent.rowKeyOf(record);
-    Baseline baseline = key == null ? null : baselineOf.get(key.outbox());
-    return key != null && baseline != null && key.position() <= baseline.position();
-  }
-
   /** The first positions of the rows that are buffered, in flight or acknowledged. */
   private long[] read(String outbox, long until) {
-    return Stream.concat(
-            keysOf(eventsOf(outbox, buffer)).stream(), unsettled.keys(outbox, until).stream())
-        .mapToLong(RowKey::position)
-        .filter(position -> position <= until)
+    LongStream buffered = keysOf(eventsOf(outbox, buffer)).stream().mapToLong(RowKey::position);
+    return LongStream.concat(
+            buffered.filter(position -> position <= until),
+            LongStream.of(unsettled.positions(outbox, until)))
         .toArray();
-  }
-
-  /** The events of an outbox whose rows have a key. */
-  private static List<CdcEvent> eventsOf(String outbox, List<? extends SourceRecord> records) {
-    List<CdcEvent> events = new ArrayList<>(records.size());
-    for (SourceRecord record : records) {
-      if (record instanceof CdcEvent event
-          && event.rowKey() != null
-          && event.outbox().equals(outbox)) {
-        events.add(event);
-      }
-    }
-    return events;
-  }
-
-  private static List<RowKey> keysOf(List<CdcEvent> events) {
-    return events.stream().map(event -> requireNonNull(event.rowKey())).toList();
   }
 
   @Override

@@ -4,8 +4,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
@@ -21,17 +25,41 @@ import org.outboxconnect.connect.internal.delivery.gate.Receipt;
  */
 public final class UnsettledRows {
 
-  /** The acknowledged rows of one batch. Batches are compared by identity. */
+  /** The rows of some records. Batches are compared by identity. */
   static final class Batch {
-    final Position first;
     final List<SettleStore.Acknowledged> rows = new ArrayList<>();
 
-    Batch(Position first) {
-      this.first = first;
+    /** The rows' positions by outbox. Each page that is read asks for those of all batches. */
+    private final Map<String, long[]> positions = new HashMap<>();
+
+    private Position first = Position.NONE;
+
+    Batch(List<? extends SourceRecord> records) {
+      for (SourceRecord record : records) {
+        RowKey key = CdcEvent.rowKeyOf(record);
+        if (key != null) {
+          Position position = Position.of(record);
+          first = rows.isEmpty() ? position : first;
+          rows.add(new SettleStore.Acknowledged(key, position.transactionId()));
+        }
+      }
+    }
+
+    private Stream<RowKey> keys(String outbox) {
+      return rows.stream()
+          .map(SettleStore.Acknowledged::key)
+          .filter(key -> key.outbox().equals(outbox));
+    }
+
+    private long[] positions(String outbox) {
+      return positions.computeIfAbsent(
+          outbox, name -> keys(name).mapToLong(RowKey::position).toArray());
     }
   }
 
-  private final Deque<Receipt> inFlight = new ArrayDeque<>();
+  private record Sent(Receipt receipt, Batch batch) {}
+
+  private final Deque<Sent> inFlight = new ArrayDeque<>();
   private final Deque<Batch> acknowledged = new ArrayDeque<>();
   private int acknowledgedRows;
 
@@ -40,24 +68,22 @@ public final class UnsettledRows {
    * as acknowledged.
    */
   public synchronized void sent(List<SourceRecord> records, Receipt receipt) {
-    addAcknowledged(without(records, receipt.records()));
-    if (receipt.records().stream().anyMatch(record -> CdcEvent.rowKeyOf(record) != null)) {
-      inFlight.add(receipt);
+    if (records.size() > receipt.records().size()) {
+      addAcknowledged(without(records, receipt.records()));
+    }
+    Batch batch = new Batch(receipt.records());
+    if (!batch.rows.isEmpty()) {
+      inFlight.add(new Sent(receipt, batch));
     }
   }
 
   /** Adds the rows of records that Kafka is known to have. */
   synchronized void addAcknowledged(List<? extends SourceRecord> records) {
-    Batch batch = null;
-    for (SourceRecord record : records) {
-      RowKey key = CdcEvent.rowKeyOf(record);
-      if (key != null) {
-        Position position = Position.of(record);
-        batch = batch == null ? new Batch(position) : batch;
-        batch.rows.add(new SettleStore.Acknowledged(key, position.transactionId()));
-      }
-    }
-    if (batch != null) {
+    addAcknowledged(new Batch(records));
+  }
+
+  private void addAcknowledged(Batch batch) {
+    if (!batch.rows.isEmpty()) {
       acknowledged.add(batch);
       acknowledgedRows += batch.rows.size();
     }
@@ -83,8 +109,8 @@ public final class UnsettledRows {
    * It is cheap enough for every poll.
    */
   synchronized int collect() {
-    while (!inFlight.isEmpty() && inFlight.getFirst().isAcknowledged()) {
-      addAcknowledged(inFlight.removeFirst().records());
+    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
+      addAcknowledged(inFlight.removeFirst().batch);
     }
     return acknowledgedRows;
   }
@@ -95,13 +121,18 @@ public final class UnsettledRows {
    */
   synchronized List<Batch> collectAll() {
     for (int left = inFlight.size(); left > 0; left--) {
-      Receipt receipt = inFlight.removeFirst();
-      Receipt rest = receipt.unacknowledged();
-      addAcknowledged(without(receipt.records(), rest.records()));
-      if (!rest.isEmpty()) {
-        inFlight.add(rest);
+      Sent sent = inFlight.removeFirst();
+      Receipt rest = sent.receipt.unacknowledged();
+      if (rest.records().size() == sent.receipt.records().size()) {
+        inFlight.add(sent);
+      } else {
+        sent(sent.receipt.records(), rest);
       }
     }
+    return acknowledged();
+  }
+
+  synchronized List<Batch> acknowledged() {
     return List.copyOf(acknowledged);
   }
 
@@ -117,19 +148,21 @@ public final class UnsettledRows {
     }
   }
 
-  /** Returns the keys of the outbox's unsettled rows up to a position. */
-  synchronized List<RowKey> keys(String outbox, long until) {
-    return Stream.concat(
-            inFlight.stream()
-                .flatMap(receipt -> receipt.records().stream())
-                .map(CdcEvent::rowKeyOf),
-            acknowledged.stream()
-                .flatMap(batch -> batch.rows.stream())
-                .map(SettleStore.Acknowledged::key))
-        .filter(key -> key != null && key.position() <= until)
-        .map(Objects::requireNonNull)
-        .filter(key -> key.outbox().equals(outbox))
-        .toList();
+  /** Returns the keys of the outbox's unsettled rows. */
+  synchronized Set<RowKey> keys(String outbox) {
+    return batches().flatMap(batch -> batch.keys(outbox)).collect(Collectors.toSet());
+  }
+
+  /** Returns the first positions of the outbox's unsettled rows, up to a limit. */
+  synchronized long[] positions(String outbox, long until) {
+    return batches()
+        .flatMapToLong(batch -> LongStream.of(batch.positions(outbox)))
+        .filter(position -> position <= until)
+        .toArray();
+  }
+
+  private Stream<Batch> batches() {
+    return Stream.concat(inFlight.stream().map(Sent::batch), acknowledged.stream());
   }
 
   /**
@@ -137,9 +170,8 @@ public final class UnsettledRows {
    * unsettled row. That is the stored offset, unless such a change of this session precedes it.
    */
   synchronized Position confirmable(Position stored, String session) {
-    return Stream.concat(
-            inFlight.stream().map(receipt -> Position.of(receipt.records().get(0))),
-            acknowledged.stream().map(batch -> batch.first))
+    return batches()
+        .map(batch -> batch.first)
         .filter(first -> first.isReadBy(session) && first.commitLsn() < stored.commitLsn())
         .min(Comparator.comparingLong(Position::commitLsn))
         .orElse(stored);

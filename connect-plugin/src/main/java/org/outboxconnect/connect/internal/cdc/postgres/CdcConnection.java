@@ -276,6 +276,19 @@ public final class CdcConnection implements AutoCloseable {
     });
   }
 
+  /** Runs statements that begin a transaction, and then commits it, or ends it after an error. */
+  <T> T inTransaction(Work<T> statements) throws SQLException {
+    return inTurn(() -> {
+      try {
+        return statements.run();
+      } finally {
+        if (!connection.isClosed()) {
+          run("COMMIT");
+        }
+      }
+    });
+  }
+
   void run(String sql, Object... parameters) throws SQLException {
     inTurn(() -> Queries.run(connection, sql, parameters));
   }

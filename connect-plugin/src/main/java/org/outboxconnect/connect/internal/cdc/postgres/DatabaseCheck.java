@@ -213,7 +213,8 @@ public final class DatabaseCheck {
   }
 
   private void requireCurrent(CdcConnection database, String installation) throws SQLException {
-    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA)) {
+    if (database.inTurn(
+        () -> Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA))) {
       problems.add(
           0,
           new Problem(

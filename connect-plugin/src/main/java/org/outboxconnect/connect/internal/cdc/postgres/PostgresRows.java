@@ -1,15 +1,15 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
-import static java.util.Objects.requireNonNull;
-
-import java.sql.ResultSet;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
@@ -20,43 +20,45 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Stored;
+import org.postgresql.PGConnection;
+import org.postgresql.jdbc.PgResultSet;
 
-/** Reads pending rows of the outbox tables as events. Only the task's thread uses it. */
+/** Reads pending rows of the outbox tables as events. Not thread-safe. */
 final class PostgresRows {
 
   private static final int BYTES_PER_PAGE = 4 << 20;
-  private static final int MAX_ROWS = 2_000;
-  private static final Set<ColumnType> UNBOUNDED =
-      Set.of(ColumnType.TEXT, ColumnType.JSON, ColumnType.BYTEA, ColumnType.OTHER);
+  private static final int MAX_ROWS = 4_000;
 
   /**
-   * The row limit of the first page. The server converts all rows within the limit to text, even
-   * those that do not fit into the page. So the limit starts low, and doubles after each page that
-   * had room.
+   * The row limit of the first page. The server sends all rows within the limit, even those that do
+   * not fit into the page. So the limit starts low, and then follows the size of the rows.
    */
   private static final int FIRST_ROWS = 125;
 
   /**
-   * Reads the next pending rows, up to the row at which their size exceeds a limit. The size is
-   * that of the text, because a stored value can be compressed. A row that the relay must not send
-   * comes without its payload, and only shows how far the page reaches.
-   *
-   * <p>The first statement forces the use of the index. Otherwise, a plan that was cached while the
-   * table was empty would scan a whole backlog for each page.
+   * Forces the use of the index, because stale statistics could make each page sort the whole
+   * backlog. The query shows the table's columns, and locks it. Without that lock, {@code COPY}
+   * would find no rows in a table that was rewritten while it waited.
+   */
+  private static final String BEGIN =
+      "BEGIN; SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SELECT * FROM %s LIMIT 0";
+
+  /**
+   * Reads the next pending rows. {@code COPY} sends each in a message of its own, so the client can
+   * limit a page's size without the server measuring it. A row that the relay must not send comes
+   * without its payload, and only shows how far the page reaches.
    */
   private static final String PAGE =
       """
-      SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true);
-      SELECT * FROM (
-        SELECT *, sum(%4$s) OVER (ORDER BY outbox_place ROWS UNBOUNDED PRECEDING) AS outbox_bytes FROM (
-          SELECT %3$s, outbox_is_wanted, position AS outbox_place FROM (
-            SELECT *, position NOT IN (SELECT unnest(?::bigint[]))
-              AND (position, id) NOT IN (SELECT * FROM %1$s.outbox_cdc_excluded(?::text, ?::regclass, ?, ?, ?)) AS outbox_is_wanted
-            FROM %2$s WHERE published_at IS NULL AND position > ? AND position <= ?
-            ORDER BY position FETCH FIRST (?) ROWS WITH TIES) AS next
-          OFFSET 0) AS converted) AS sized
-      WHERE outbox_bytes - (%4$s) < ?
+      COPY (
+        WITH excluded AS MATERIALIZED (SELECT * FROM %1$s.outbox_cdc_excluded(%2$s, %3$s, %4$s, %5$s, %6$s))
+        SELECT position, %7$s, %8$s FROM %9$s
+        WHERE published_at IS NULL AND position > %4$s AND position <= %5$s ORDER BY position FETCH FIRST %6$s ROWS WITH TIES)
+      TO STDOUT (FORMAT binary)
       """;
+
+  private static final String IS_INCLUDED =
+      "(NOT EXISTS (TABLE excluded) OR (position, id) NOT IN (TABLE excluded))";
 
   private final CdcConnection database;
   private final Catalog catalog;
@@ -73,118 +75,100 @@ final class PostgresRows {
 
   Page<Stored> read(OutboxName outbox, long after, long until, long[] skipped, Position offset)
       throws SQLException {
-    Reader reader = readers.get(outbox);
-    if (reader == null) {
-      reader = new Reader(outbox);
-      readers.put(outbox, reader);
+    Reader reader = readers.computeIfAbsent(outbox, Reader::new);
+    CopiedRows page = database.inTransaction(() -> reader.copy(after, until, skipped));
+    List<Stored> rows = new ArrayList<>(page.rows().size());
+    for (ByteBuffer row : page.rows()) {
+      long position = CopiedRows.position(row);
+      if (Boolean.TRUE.equals(ColumnType.BOOLEAN.read(row))) {
+        rows.add(new Stored(reader.eventOf(row, offset), position));
+      }
     }
-    return reader.read(after, until, skipped, offset);
+    return new Page<>(rows, reader.isFull(page) ? page.lastPosition() : until);
   }
 
-  /**
-   * A row of the result.
-   *
-   * @param event null if the relay must not send it
-   * @param bytes the size of the page up to and including this row
-   */
-  private record Examined(@Nullable CdcEvent event, long position, long bytes) {}
-
-  /** Reads one outbox, with the columns that it had at the first read. */
   private final class Reader {
     private final OutboxName outbox;
-    private final Map<String, ColumnType> types;
-    private final String query;
+    private Map<String, ColumnType> types = Map.of();
     private ChangeEvents.@Nullable Table table;
     private int limit = FIRST_ROWS;
 
-    Reader(OutboxName outbox) throws SQLException {
+    Reader(OutboxName outbox) {
       this.outbox = outbox;
-      this.types = DatabaseCheck.columnTypes(database, outbox.plainName());
-      this.query =
+    }
+
+    CopiedRows copy(long after, long until, long[] skipped) throws SQLException {
+      begin();
+      PGConnection driver = database.jdbc().unwrap(PGConnection.class);
+      // PostgreSQL 14 hashes the array of ANY, but not that of ALL.
+      String isWanted =
+          skipped.length == 0
+              ? IS_INCLUDED
+              : "((position = ANY ('{%s}')) IS NOT TRUE AND %s)"
+                  .formatted(
+                      LongStream.of(skipped)
+                          .mapToObj(Long::toString)
+                          .collect(Collectors.joining(",")),
+                      IS_INCLUDED);
+      String query =
           PAGE.formatted(
               outbox.installation(),
-              outbox.quotedName(),
-              types.keySet().stream().map(this::selected).collect(Collectors.joining(", ")),
-              types.keySet().stream()
-                  .filter(column -> UNBOUNDED.contains(types.get(column)))
-                  .map(
-                      column -> "coalesce(octet_length(%s), 0)".formatted(OutboxName.quote(column)))
-                  .collect(Collectors.joining(" + ")));
+              "'" + driver.escapeLiteral(config.slot()) + "'",
+              "'" + driver.escapeLiteral(outbox.quotedName()) + "'",
+              after,
+              until,
+              limit,
+              isWanted,
+              types.entrySet().stream()
+                  .map(column -> selected(column.getKey(), column.getValue(), isWanted))
+                  .collect(Collectors.joining(", ")),
+              outbox.quotedName());
+      return CopiedRows.read(database, query, BYTES_PER_PAGE);
+    }
+
+    private void begin() throws SQLException {
+      Map<String, ColumnType> found = new LinkedHashMap<>();
+      try (Statement statement = database.jdbc().createStatement()) {
+        boolean isQuery = statement.execute(BEGIN.formatted(outbox.quotedName()));
+        while (!isQuery) {
+          isQuery = statement.getMoreResults();
+        }
+        PgResultSet columns = statement.getResultSet().unwrap(PgResultSet.class);
+        for (int i = 1; i <= columns.getMetaData().getColumnCount(); i++) {
+          found.put(
+              columns.getMetaData().getColumnLabel(i), ColumnType.withOid(columns.getColumnOID(i)));
+        }
+      }
+      if (!found.equals(types)) {
+        types = found;
+        table = null;
+      }
     }
 
     /** Selects a column as it was inserted, which is how the slot shows it. */
-    private String selected(String column) {
+    private static String selected(String column, ColumnType type, String isWanted) {
       String name = OutboxName.quote(column);
-      String value =
-          switch (column) {
-            case "position" -> "coalesce(first_position, position)";
-            case "first_position" -> "NULL::bigint";
-            default ->
-                switch (requireNonNull(types.get(column))) {
-                  case JSON, TIMESTAMPTZ, OTHER ->
-                      "CASE WHEN outbox_is_wanted THEN %s::text END".formatted(name);
-                  default -> name;
-                };
-          };
-      return value + " AS " + name;
+      String value = type.isReadAsText() ? name + "::text" : name;
+      return switch (column) {
+        case "position" -> "coalesce(first_position, position) AS inserted_position";
+        case "first_position" -> "NULL::bigint";
+        case "payload" -> "CASE WHEN %s THEN %s END".formatted(isWanted, value);
+        default -> value;
+      };
     }
 
-    Page<Stored> read(long after, long until, long[] skipped, Position offset) throws SQLException {
-      List<Examined> examined = query(after, until, skipped, BYTES_PER_PAGE, offset);
-      long reached = until;
-      if (!examined.isEmpty()) {
-        Examined last = examined.get(examined.size() - 1);
-        if (last.bytes >= BYTES_PER_PAGE) {
-          // Rows can share a position after the sequence was reset, and the page may have only some
-          // of those at its last position. So that position needs a page of its own.
-          limit = examined.size();
-          boolean isAlone = examined.get(0).position == last.position;
-          reached = isAlone ? last.position : last.position - 1;
-          if (isAlone) {
-            examined = query(after, reached, skipped, Long.MAX_VALUE, offset);
-          }
-        } else if (examined.size() >= limit) {
-          limit = Math.min(MAX_ROWS, 2 * limit);
-          reached = last.position;
-        }
+    /** Whether further rows can follow the page. If so, the next page's limit is adjusted. */
+    boolean isFull(CopiedRows page) {
+      long rows = page.rows().size();
+      if (rows < limit && page.bytes() < BYTES_PER_PAGE) {
+        return false;
       }
-      List<Stored> rows = new ArrayList<>(examined.size());
-      for (Examined row : examined) {
-        if (row.event != null && row.position <= reached) {
-          rows.add(new Stored(row.event, row.position));
-        }
-      }
-      return new Page<>(rows, reached);
+      long fitting = rows * BYTES_PER_PAGE * 9 / 10 / page.bytes();
+      limit = (int) Math.max(1, Math.min(fitting, Math.min(MAX_ROWS, 4 * rows)));
+      return true;
     }
 
-    private List<Examined> query(
-        long after, long until, long[] skipped, long maxBytes, Position offset)
-        throws SQLException {
-      return database
-          .queryBoth(
-              query,
-              settings -> true,
-              row -> examine(row, offset),
-              skipped,
-              config.slot(),
-              outbox.quotedName(),
-              after,
-              until,
-              limit,
-              after,
-              until,
-              limit,
-              maxBytes)
-          .second();
-    }
-
-    private Examined examine(ResultSet row, Position offset) throws SQLException {
-      int columns = types.size();
-      CdcEvent event = row.getBoolean(columns + 1) ? eventOf(row, offset) : null;
-      return new Examined(event, row.getLong(columns + 2), row.getLong(columns + 3));
-    }
-
-    private CdcEvent eventOf(ResultSet row, Position offset) throws SQLException {
+    CdcEvent eventOf(ByteBuffer row, Position offset) throws SQLException {
       ChangeEvents.Table known = table;
       if (known == null) {
         known =
@@ -197,7 +181,7 @@ final class PostgresRows {
       }
       @Nullable Object[] values = new Object[types.size()];
       for (int i = 0; i < values.length; i++) {
-        values[i] = known.types().get(i).read(row, i + 1);
+        values[i] = known.types().get(i).read(row);
       }
       return events.storedRow(known, values, offset, CdcEvent.Source.TABLE);
     }

@@ -1,13 +1,20 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import java.nio.ByteBuffer;
+import java.sql.Array;
 import java.sql.SQLException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection.Work;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.Oid;
+import org.postgresql.jdbc.PgArray;
 
 /**
  * Settles rows through a second connection, so that this work delays no event. Its commits are
@@ -28,7 +35,9 @@ record PostgresSettleStore(CdcConnection settling, CdcConnection main, String sl
   @Override
   public boolean settle(List<Acknowledged> rows) throws SQLException {
     Map<String, List<Acknowledged>> byOutbox =
-        rows.stream().collect(Collectors.groupingBy(row -> row.key().outbox()));
+        rows.stream()
+            .sorted(Comparator.comparingLong(row -> row.key().position()))
+            .collect(Collectors.groupingBy(row -> row.key().outbox()));
     return inTransaction(
             () -> {
               for (String installation : main.activeInstallations()) {
@@ -47,13 +56,9 @@ record PostgresSettleStore(CdcConnection settling, CdcConnection main, String sl
    */
   private Optional<Boolean> inTransaction(Work<Boolean> statements) throws SQLException {
     return settling.unlessLocked(() ->
-        settling.inTurn(() -> {
+        settling.inTransaction(() -> {
           settling.run("BEGIN; SET CONSTRAINTS ALL IMMEDIATE");
-          try {
-            return statements.run();
-          } finally {
-            settling.run("COMMIT"); // After an error, this rolls back.
-          }
+          return statements.run();
         }));
   }
 
@@ -65,8 +70,27 @@ record PostgresSettleStore(CdcConnection settling, CdcConnection main, String sl
         slot,
         outbox,
         rows.stream().mapToLong(row -> row.key().position()).toArray(),
-        rows.stream().map(row -> row.key().id()).toArray(String[]::new),
-        rows.stream().mapToLong(row -> row.transactionId() & 0xFFFF_FFFFL).toArray());
+        idsOf(rows),
+        rows.stream().allMatch(row -> row.transactionId() == 0)
+            ? new long[0]
+            : rows.stream().mapToLong(row -> row.transactionId() & 0xFFFF_FFFFL).toArray());
+  }
+
+  /** Encodes a binary {@code uuid[]}, because parsing text takes a fifth of the server's time. */
+  private Array idsOf(List<Acknowledged> rows) throws SQLException {
+    int bytesPerId = 2 * Long.BYTES;
+    ByteBuffer array =
+        ByteBuffer.allocate(5 * Integer.BYTES + rows.size() * (Integer.BYTES + bytesPerId));
+    // The header has one dimension, no nulls, the type, the length, and the first index.
+    array.putInt(1).putInt(0).putInt(Oid.UUID).putInt(rows.size()).putInt(1);
+    for (Acknowledged row : rows) {
+      UUID id = UUID.fromString(row.key().id());
+      array
+          .putInt(bytesPerId)
+          .putLong(id.getMostSignificantBits())
+          .putLong(id.getLeastSignificantBits());
+    }
+    return new PgArray(settling.jdbc().unwrap(BaseConnection.class), Oid.UUID_ARRAY, array.array());
   }
 
   @Override

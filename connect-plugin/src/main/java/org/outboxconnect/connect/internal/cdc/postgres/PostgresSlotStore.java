@@ -70,6 +70,17 @@ final class PostgresSlotStore implements SlotStore {
 
   private static final String LIMIT_TIME = "SELECT set_config('statement_timeout', ?, false)";
 
+  /**
+   * Advances a slot, unless it reads a partitioned table. A partition that was created and dropped
+   * since the slot's position leaves no trace, so nothing proves that its events were delivered.
+   */
+  private static final String ADVANCE =
+      """
+      SELECT pg_replication_slot_advance(?::name, ?::pg_lsn) WHERE NOT EXISTS (
+        SELECT FROM pg_publication AS p JOIN pg_publication_rel ON prpubid = p.oid
+        JOIN pg_partitioned_table ON partrelid = prrelid WHERE pubname = ?::name)
+      """;
+
   private record Peek(int messages, boolean found) {}
 
   private final CdcConnection database;
@@ -216,9 +227,9 @@ final class PostgresSlotStore implements SlotStore {
   @Override
   public void advance(long lsn) throws SQLException {
     try (CdcConnection advancing = CdcConnection.open(config)) {
-      String call = "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)";
-      advancing.whileDecoding(
-          () -> advancing.query(call, row -> true, config.slot(), PgOutput.lsnText(lsn)));
+      advancing.whileDecoding(() ->
+          advancing.query(
+              ADVANCE, row -> true, config.slot(), PgOutput.lsnText(lsn), config.publication()));
     }
   }
 
@@ -263,16 +274,16 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public long flushedLsn() throws SQLException {
-    return Standbys.flushedLsn(database.jdbc());
+    return database.inTurn(() -> Standbys.flushedLsn(database.jdbc()));
   }
 
   @Override
   public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
     Standbys standbys = new Standbys(database.jdbc(), installation, config.slot());
-    Optional<String> behind = standbys.behind(lsn);
+    Optional<String> behind = database.inTurn(() -> standbys.behind(lsn));
     if (behind.isPresent() && System.nanoTime() - nextWarningNanos >= 0) {
       // Warn only about a standby that still lacks what it lacked ten or more seconds ago.
-      Optional<String> slow = standbys.behind(earlierLsn);
+      Optional<String> slow = database.inTurn(() -> standbys.behind(earlierLsn));
       slow.ifPresent(name ->
           LOG.warn(
               "All events of slot [{}] wait until the standby of slot [{}] has caught up, because a failover could otherwise undo or lose some. [Hint: check that standby]",

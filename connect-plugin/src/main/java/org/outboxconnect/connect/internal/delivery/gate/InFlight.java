@@ -1,13 +1,9 @@
 package org.outboxconnect.connect.internal.delivery.gate;
 
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +37,9 @@ final class InFlight {
 
     long releasedNanos;
 
+    private @Nullable Entry previous;
+    private @Nullable Entry next;
+
     Entry(SourceRecord record, long number, Shape shape, boolean isHeartbeat) {
       this.record = record;
       this.number = number;
@@ -49,14 +48,50 @@ final class InFlight {
     }
   }
 
+  /** A linked list in the order of sending. Unlike LinkedList, it removes any entry at once. */
+  private static final class Entries {
+    private @Nullable Entry first;
+    private @Nullable Entry last;
+
+    void add(Entry entry) {
+      entry.previous = last;
+      if (last == null) {
+        first = entry;
+      } else {
+        last.next = entry;
+      }
+      last = entry;
+    }
+
+    void remove(Entry entry) {
+      if (entry.previous == null) {
+        first = entry.next;
+      } else {
+        entry.previous.next = entry.next;
+      }
+      if (entry.next == null) {
+        last = entry.previous;
+      } else {
+        entry.next.previous = entry.previous;
+      }
+      entry.previous = null;
+      entry.next = null;
+    }
+
+    Stream<Entry> stream() {
+      return Stream.iterate(first, Objects::nonNull, entry -> entry.next);
+    }
+  }
+
   private static final Comparator<Entry> BY_NUMBER = Comparator.comparingLong(each -> each.number);
 
-  private final NavigableMap<Long, Entry> events = new TreeMap<>();
-  private final NavigableMap<Long, Entry> heartbeats = new TreeMap<>();
+  private final Entries events = new Entries();
+  private final Entries heartbeats = new Entries();
   private final IdentityHashMap<SourceRecord, Entry> byRecord = new IdentityHashMap<>();
 
+  /** Adds an entry whose number is higher than that of all others. */
   void add(Entry entry) {
-    kindOf(entry).put(entry.number, entry);
+    kindOf(entry).add(entry);
     byRecord.put(entry.record, entry);
   }
 
@@ -64,12 +99,12 @@ final class InFlight {
   @Nullable Entry remove(SourceRecord record) {
     Entry entry = byRecord.remove(record);
     if (entry != null) {
-      kindOf(entry).remove(entry.number);
+      kindOf(entry).remove(entry);
     }
     return entry;
   }
 
-  private NavigableMap<Long, Entry> kindOf(Entry entry) {
+  private Entries kindOf(Entry entry) {
     return entry.isHeartbeat ? heartbeats : events;
   }
 
@@ -78,39 +113,33 @@ final class InFlight {
   }
 
   @Nullable Entry oldestEvent() {
-    return valueOf(events.firstEntry());
+    return events.first;
   }
 
   @Nullable Entry oldest() {
-    return Stream.of(valueOf(events.firstEntry()), valueOf(heartbeats.firstEntry()))
+    return Stream.of(events.first, heartbeats.first)
         .filter(Objects::nonNull)
         .min(BY_NUMBER)
         .orElse(null);
   }
 
   @Nullable Entry newest() {
-    return Stream.of(valueOf(events.lastEntry()), valueOf(heartbeats.lastEntry()))
+    return Stream.of(events.last, heartbeats.last)
         .filter(Objects::nonNull)
         .max(BY_NUMBER)
         .orElse(null);
-  }
-
-  private static @Nullable Entry valueOf(Map.@Nullable Entry<Long, Entry> numbered) {
-    return numbered == null ? null : numbered.getValue();
   }
 
   /**
    * Returns the events in flight that were added to the gate before this entry. Heartbeats are left
    * out.
    */
-  Collection<Entry> eventsBefore(Entry entry) {
-    return events.headMap(entry.number).values();
+  Stream<Entry> eventsBefore(Entry entry) {
+    return events.stream().takeWhile(each -> each.number < entry.number);
   }
 
   /** A copy of all entries, in the order of sending. */
   List<Entry> all() {
-    return Stream.concat(events.values().stream(), heartbeats.values().stream())
-        .sorted(BY_NUMBER)
-        .toList();
+    return Stream.concat(events.stream(), heartbeats.stream()).sorted(BY_NUMBER).toList();
   }
 }

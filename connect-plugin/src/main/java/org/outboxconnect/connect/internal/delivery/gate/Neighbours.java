@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.delivery.gate;
 
+import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -36,16 +37,12 @@ public record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
    * alone.
    */
   boolean areUnrelated(
-      Iterable<InFlight.Entry> earlier, SourceRecord event, EventInspector inspector) {
+      Stream<InFlight.Entry> earlier, SourceRecord event, EventInspector inspector) {
     String topic = inspector.topic(event);
     String aggregate = inspector.aggregate(event);
-    for (InFlight.Entry other : earlier) {
-      if (!knowsTopics
-          || topic.equals(inspector.topic(other.record))
-          || aggregate.equals(inspector.aggregate(other.record))) {
-        return false;
-      }
-    }
-    return true;
+    return earlier.allMatch(other ->
+        knowsTopics
+            && !topic.equals(inspector.topic(other.record))
+            && !aggregate.equals(inspector.aggregate(other.record)));
   }
 }

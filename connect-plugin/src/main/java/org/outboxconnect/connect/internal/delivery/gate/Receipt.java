@@ -77,7 +77,7 @@ public final class Receipt {
    * value.
    */
   public boolean awaitBatch(long maxMillis) throws InterruptedException {
-    return gate == null || gate.await(this::isBatchAcknowledged, maxMillis);
+    return gate == null || gate.awaitSettled(batch, end, maxMillis);
   }
 
   /**

@@ -40,7 +40,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * <p>A topic can also have a <i>window</i>, which is a limit on the topic's bytes in flight. The
  * window thereby limits the size of the producer's batches.
  *
- * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
+ * <p>Thread-safe. Only the task's thread adds, releases and withdraws records, and waits for them.
  */
 public final class SendGate {
 
@@ -67,6 +67,10 @@ public final class SendGate {
   private long added;
   private long polls;
   private @Nullable Entry alone;
+
+  /** If set, the task's thread waits for this entry, and no other outcome needs to wake it. */
+  private @Nullable Entry awaited;
+
   private boolean transactionEnded;
   private boolean transactional;
 
@@ -147,14 +151,33 @@ public final class SendGate {
    * had been added to the gate, up to and including that batch.
    */
   synchronized boolean hasSettled(List<SourceRecord> batch, long end) {
-    // The last record usually settles last, so checking from the end finds an unsettled record
-    // soonest.
+    return lastInFlight(batch) == null && hasReleased(end);
+  }
+
+  /** Searches from the end, because the last record usually settles last. */
+  private @Nullable Entry lastInFlight(List<SourceRecord> batch) {
     for (int i = batch.size() - 1; i >= 0; i--) {
-      if (inFlight.get(batch.get(i)) != null) {
-        return false;
+      Entry entry = inFlight.get(batch.get(i));
+      if (entry != null) {
+        return entry;
       }
     }
-    return hasReleased(end);
+    return null;
+  }
+
+  /** Waits up to the given time for {@link #hasSettled(List, long)}, and returns its result. */
+  synchronized boolean awaitSettled(List<SourceRecord> batch, long end, long maxMillis)
+      throws InterruptedException {
+    try {
+      return await(
+          () -> {
+            awaited = lastInFlight(batch);
+            return awaited == null && hasReleased(end);
+          },
+          maxMillis);
+    } finally {
+      awaited = null;
+    }
   }
 
   /** Returns the records of a batch that are in flight, or the whole batch while any is waiting. */
@@ -310,7 +333,9 @@ public final class SendGate {
       }
     }
     limits.useWindow(entry.shape, -1);
-    notifyAll();
+    if (awaited == null || awaited == entry) {
+      notifyAll();
+    }
   }
 
   /** Whether the record was released, and is not settled. */
@@ -349,7 +374,7 @@ public final class SendGate {
     // events are still in flight, their topics differ from A's, or the gate would not have released
     // A. Kafka has then refused A only if A's topic is refusingTopic.
     boolean isRefused =
-        inFlight.eventsBefore(alone).isEmpty()
+        inFlight.eventsBefore(alone).findAny().isEmpty()
             || refusingTopic.equals(inspector.topic(alone.record));
     return isRefused ? alone.record : null;
   }
@@ -412,7 +437,7 @@ public final class SendGate {
   }
 
   /** Waits until a condition on the gate holds, and returns whether it does. */
-  synchronized boolean await(BooleanSupplier condition, long maxMillis)
+  private synchronized boolean await(BooleanSupplier condition, long maxMillis)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
     while (!condition.getAsBoolean()) {

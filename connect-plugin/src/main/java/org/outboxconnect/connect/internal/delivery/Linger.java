@@ -1,4 +1,4 @@
-package org.outboxconnect.connect.internal.cdc;
+package org.outboxconnect.connect.internal.delivery;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -1,0 +1,127 @@
+package org.outboxconnect.connect.internal.cdc.change;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.CheckedStruct;
+import org.outboxconnect.records.internal.row.Column;
+import org.outboxconnect.records.internal.row.OutboxRow;
+
+/** The values of a row that the relay has read itself, in the order of its table's columns. */
+final class StoredRow implements OutboxRow {
+
+  /** Where a table has the columns of an event. It spares each row the search by name. */
+  static final class Layout {
+    private final int[] places;
+    private final int position;
+    private final int isTransient;
+
+    /** Whether the table has all these columns, with a UUID as its ID, and text in the others. */
+    final boolean isStandard;
+
+    Layout(Schema row) {
+      List<@Nullable Field> fields =
+          Stream.of(Column.values())
+              .<@Nullable Field>map(each -> row.field(each.toString()))
+              .toList();
+      this.places = fields.stream().mapToInt(Layout::placeOf).toArray();
+      this.position = placeOf(row.field("position"));
+      this.isTransient = placeOf(row.field("transient"));
+      this.isStandard =
+          position >= 0
+              && isTransient >= 0
+              && fields.stream().allMatch(Layout::isText)
+              && ColumnType.of(row.field("id").schema()) == ColumnType.UUID;
+    }
+
+    private static int placeOf(@Nullable Field field) {
+      return field == null ? -1 : field.index();
+    }
+
+    private static boolean isText(@Nullable Field field) {
+      return field != null && field.schema().type() == Schema.Type.STRING;
+    }
+  }
+
+  private final ChangeEvents.Table table;
+  private final @Nullable Object[] values;
+
+  /**
+   * Every method except {@link #toStruct} needs a {@linkplain Layout#isStandard standard} table.
+   */
+  StoredRow(ChangeEvents.Table table, @Nullable Object[] values) {
+    this.table = table;
+    this.values = values;
+  }
+
+  ChangeEvents.Table table() {
+    return table;
+  }
+
+  /** Returns the row as Debezium's change event has it. */
+  Struct toStruct() {
+    Schema schema = table.envelope().field("after").schema();
+    List<Field> columns = schema.fields();
+    Struct row = new CheckedStruct(schema);
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] != null) {
+        row.put(columns.get(i), values[i]);
+      }
+    }
+    return row;
+  }
+
+  boolean hasNull() {
+    for (int place : table.layout().places) {
+      if (values[place] == null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the columns as the packaged SMTs use them. */
+  EventColumns columns() {
+    String type = text(Column.AGGREGATE_TYPE);
+    String aggregate = text(Column.AGGREGATE_ID);
+    return new EventColumns(
+        id(),
+        type,
+        aggregate,
+        text(Column.EVENT_TYPE),
+        text(Column.PAYLOAD),
+        text(Column.HEADERS),
+        aggregate,
+        type,
+        values[table.layout().position] instanceof Long position ? position : null,
+        Boolean.TRUE.equals(values[table.layout().isTransient]));
+  }
+
+  @Override
+  public @Nullable String nullableText(Column column) {
+    return (String) values[table.layout().places[column.ordinal()]];
+  }
+
+  @Override
+  public @Nullable String textIfAny(Column column) {
+    return nullableText(column);
+  }
+
+  @Override
+  public String id() {
+    return text(Column.ID);
+  }
+
+  @Override
+  public String topic() {
+    return table.topic();
+  }
+
+  @Override
+  public String toString() {
+    return "event [%s] of table [%s]".formatted(id(), table.outbox());
+  }
+}
