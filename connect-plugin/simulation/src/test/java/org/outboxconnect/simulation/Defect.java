@@ -107,8 +107,8 @@ enum Defect {
         }
       }
       case FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART -> {
-        if (call.is(HeldStore.class, "forEachAggregate")) {
-          return null;
+        if (call.is(HeldStore.class, "aggregatesAfter")) {
+          return List.of();
         }
       }
       case NEVER_RETRIES_A_PARKED_EVENT -> {

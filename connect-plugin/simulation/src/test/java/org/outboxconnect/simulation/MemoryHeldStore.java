@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
@@ -31,8 +30,14 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
-  public void forEachAggregate(LongConsumer action) throws SQLException {
-    rows().values().stream().mapToLong(HeldRow::aggregate).distinct().forEach(action);
+  public List<Long> aggregatesAfter(Long after) throws SQLException {
+    return rows().values().stream()
+        .map(HeldRow::aggregate)
+        .filter(aggregate -> after == null || aggregate > after)
+        .distinct()
+        .sorted()
+        .limit(store.pageRows)
+        .toList();
   }
 
   @Override

@@ -149,9 +149,8 @@ abstract class StoreContractTest {
     assertThat(held.lastSequence()).isEqualTo(7);
     held.delete(List.of(2L, 5L));
     assertThat(held.heldAmong(new long[] {A, B})).containsExactly(B);
-    Set<Long> aggregates = new HashSet<>();
-    held.forEachAggregate(aggregates::add);
-    assertThat(aggregates).containsExactly(B);
+    assertThat(held.aggregatesAfter(null)).containsExactly(B);
+    assertThat(held.aggregatesAfter(B)).isEmpty();
   }
 
   @Test

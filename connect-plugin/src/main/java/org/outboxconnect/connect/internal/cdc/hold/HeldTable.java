@@ -15,7 +15,8 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
  *
  * <p>A new event must wait if its aggregate already has held events, so the task has to check the
  * aggregate of every new event. To avoid a query for most events, this class keeps a Bloom filter
- * of the aggregates that have held events.
+ * of the aggregates that have held events. It fills the filter page by page, and only between small
+ * batches, because a million aggregates would delay a start or a backlog by seconds.
  */
 final class HeldTable {
 
@@ -32,6 +33,9 @@ final class HeldTable {
   private HeldStore.OperatorChanges changes =
       new HeldStore.OperatorChanges(-1, List.of(), List.of());
 
+  /** The filter says nothing about the aggregates whose hashes exceed this one. */
+  private long loadedUntil;
+
   long lastSequence;
 
   HeldTable(HeldStore store) throws SQLException {
@@ -41,12 +45,25 @@ final class HeldTable {
   }
 
   /**
-   * Rebuilds the filter from the table, so that the filter forgets the aggregates that have no held
+   * Begins to rebuild the filter from the table, so that the filter forgets the aggregates that have no held
    * events any more.
    */
   void loadAggregates() throws SQLException {
+    List<Long> first = store.aggregatesAfter(null);
     filter.clear();
-    store.forEachAggregate(this::remember);
+    load(first);
+  }
+
+  /** Adds a further page to the filter, unless it is complete. */
+  void continueLoading() throws SQLException {
+    if (loadedUntil < Long.MAX_VALUE) {
+      load(store.aggregatesAfter(loadedUntil));
+    }
+  }
+
+  private void load(List<Long> page) {
+    page.forEach(this::remember);
+    loadedUntil = page.isEmpty() ? Long.MAX_VALUE : page.get(page.size() - 1);
   }
 
   private void remember(long aggregate) {
@@ -78,7 +95,7 @@ final class HeldTable {
 
   /** Returns those of the given aggregates that have held events. */
   List<Long> heldAmong(LongStream aggregates) throws SQLException {
-    long[] candidates = aggregates.filter(this::mayHaveRows).distinct().toArray();
+    long[] candidates = aggregates.filter(each -> each > loadedUntil || mayHaveRows(each)).distinct().toArray();
     return candidates.length == 0 ? List.of() : store.heldAmong(candidates);
   }
 

@@ -36,6 +36,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 final class HeldTables {
 
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int SMALL_BATCH = 100;
 
   private final CdcStore store;
   private final String session;
@@ -121,6 +122,9 @@ final class HeldTables {
   Map<Long, HeldTable> heldAmong(List<@Nullable CdcEvent> events) throws SQLException {
     Map<Long, HeldTable> held = new HashMap<>();
     for (Release release : byInstallation.values()) {
+      if (events.size() < SMALL_BATCH) {
+        release.table.continueLoading();
+      }
       if (!release.table.isEmpty()) {
         LongStream aggregates =
             events.stream().mapToLong(event -> event == null ? 0 : Triage.aggregateHash(event));

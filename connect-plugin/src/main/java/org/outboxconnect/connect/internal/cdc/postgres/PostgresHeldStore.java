@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
@@ -53,13 +52,12 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
   }
 
   @Override
-  public void forEachAggregate(LongConsumer action) throws SQLException {
-    List<Long> page = List.of(Long.MIN_VALUE);
-    do {
-      page =
-          aggregates(database, installation, slot, page.get(page.size() - 1), AGGREGATES_PER_QUERY);
-      page.forEach(action::accept);
-    } while (page.size() == AGGREGATES_PER_QUERY);
+  public List<Long> aggregatesAfter(@Nullable Long after) throws SQLException {
+    if (after != null && after == Long.MAX_VALUE) {
+      return List.of();
+    }
+    long least = after == null ? Long.MIN_VALUE : after + 1;
+    return aggregates(database, installation, slot, least, AGGREGATES_PER_QUERY);
   }
 
   @Override

@@ -4,7 +4,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,8 +112,13 @@ public interface HeldStore {
    */
   Optional<Row> parked(long sequence) throws SQLException;
 
-  /** Calls the action with the hash of each aggregate that has held events. */
-  void forEachAggregate(LongConsumer action) throws SQLException;
+  /**
+   * Returns the next hashes above a given one, of the aggregates that have held events. They are in
+   * ascending order, and the list is empty after the last.
+   *
+   * @param after null for the first page
+   */
+  List<Long> aggregatesAfter(@Nullable Long after) throws SQLException;
 
   /** Returns those of the given aggregates that have held events. */
   List<Long> heldAmong(long[] aggregates) throws SQLException;
