@@ -216,6 +216,31 @@ class TableRowsIT {
     assertThat(Long.parseLong(database.texts(read).get(0))).isLessThan(10_000);
   }
 
+  @Test
+  void should_flush_again_only_for_a_row_that_the_last_flush_does_not_cover() throws Exception {
+    database.dropSlots();
+    database.write("outbox_write", 1, 2);
+    try (Connection open = database.connect();
+        CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
+      CdcDatabase.run(open, "SET synchronous_commit = off", "BEGIN");
+      CdcDatabase.write(open, "outbox_write", 3, 3);
+      store.register();
+      PendingStore rows = store.pendingRows();
+      OutboxName outbox = rows.baselines(false).get(0).outbox();
+      List<Long> flushed = new ArrayList<>();
+
+      for (long position = 1; position <= 3; position++) {
+        assertThat(rows.read(outbox, position - 1, position, new long[0], Position.NONE).rows())
+            .hasSize(1);
+        flushed.add(rows.flush(outbox));
+        CdcDatabase.run(open, "COMMIT");
+      }
+
+      assertThat(flushed.get(1)).isEqualTo(flushed.get(0));
+      assertThat(flushed.get(2)).isGreaterThan(flushed.get(0));
+    }
+  }
+
   private PendingStore.Page<PendingStore.Stored> readFirstPage() throws SQLException {
     try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
       store.register();

@@ -45,8 +45,8 @@ final class HeldTable {
   }
 
   /**
-   * Begins to rebuild the filter from the table, so that the filter forgets the aggregates that have no held
-   * events any more.
+   * Begins to rebuild the filter from the table, so that the filter forgets the aggregates that
+   * have no held events any more.
    */
   void loadAggregates() throws SQLException {
     List<Long> first = store.aggregatesAfter(null);
@@ -95,7 +95,8 @@ final class HeldTable {
 
   /** Returns those of the given aggregates that have held events. */
   List<Long> heldAmong(LongStream aggregates) throws SQLException {
-    long[] candidates = aggregates.filter(each -> each > loadedUntil || mayHaveRows(each)).distinct().toArray();
+    long[] candidates =
+        aggregates.filter(each -> each > loadedUntil || mayHaveRows(each)).distinct().toArray();
     return candidates.length == 0 ? List.of() : store.heldAmong(candidates);
   }
 

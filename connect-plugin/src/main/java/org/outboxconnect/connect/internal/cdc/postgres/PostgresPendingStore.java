@@ -17,7 +17,6 @@ import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.postgresql.internal.replication.Standbys;
 import org.postgresql.util.PSQLState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -247,10 +246,7 @@ final class PostgresPendingStore implements PendingStore {
 
   @Override
   public long flush(OutboxName outbox) throws SQLException {
-    database.run(
-        "SELECT %s.outbox_cdc_confirm(?::text, NULL::pg_lsn)".formatted(outbox.installation()),
-        config.slot());
-    return Standbys.flushedLsn(database.jdbc());
+    return rows.flush(outbox);
   }
 
   @Override

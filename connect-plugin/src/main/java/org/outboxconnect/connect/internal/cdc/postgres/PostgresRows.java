@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Stored;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
 import org.postgresql.PGConnection;
 import org.postgresql.jdbc.PgResultSet;
 
@@ -52,13 +54,17 @@ final class PostgresRows {
       """
       COPY (
         WITH excluded AS MATERIALIZED (SELECT * FROM %1$s.outbox_cdc_excluded(%2$s, %3$s, %4$s, %5$s, %6$s))
-        SELECT position, %7$s, %8$s FROM %9$s
+        SELECT position, %7$s, %10$s, %8$s FROM %9$s
         WHERE published_at IS NULL AND position > %4$s AND position <= %5$s ORDER BY position FETCH FIRST %6$s ROWS WITH TIES)
       TO STDOUT (FORMAT binary)
       """;
 
   private static final String IS_INCLUDED =
       "(NOT EXISTS (TABLE excluded) OR (position, id) NOT IN (TABLE excluded))";
+
+  /** The statement's commit flushes all earlier commits. */
+  private static final String FLUSH =
+      "SELECT %s.outbox_cdc_confirm(?::text, NULL::pg_lsn), pg_snapshot_xmin(pg_current_snapshot())::xid::text::bigint";
 
   private final CdcConnection database;
   private final Catalog catalog;
@@ -81,17 +87,44 @@ final class PostgresRows {
     for (ByteBuffer row : page.rows()) {
       long position = CopiedRows.position(row);
       if (Boolean.TRUE.equals(ColumnType.BOOLEAN.read(row))) {
+        reader.hasUnflushedRows |= !Boolean.TRUE.equals(ColumnType.BOOLEAN.read(row));
         rows.add(new Stored(reader.eventOf(row, offset), position));
       }
     }
     return new Page<>(rows, reader.isFull(page) ? page.lastPosition() : until);
   }
 
+  /**
+   * Flushes the WAL, unless an earlier flush covers the rows that have been read. Each page of a
+   * backlog would otherwise wait for the disk.
+   */
+  long flush(OutboxName outbox) throws SQLException {
+    Reader reader = readers.computeIfAbsent(outbox, Reader::new);
+    Flush last = reader.flush;
+    if (last == null || reader.hasUnflushedRows) {
+      String call = FLUSH.formatted(outbox.installation());
+      long oldestOpen = database.one(call, row -> row.getLong(2), config.slot());
+      last =
+          new Flush(
+              oldestOpen,
+              database.inTurn(() -> Standbys.flushedLsn(database.jdbc())),
+              System.nanoTime());
+      reader.flush = last;
+      reader.hasUnflushedRows = false;
+    }
+    return last.lsn;
+  }
+
+  /** A flush, which covers the transactions with IDs below {@code oldestOpen}. */
+  private record Flush(long oldestOpen, long lsn, long nanos) {}
+
   private final class Reader {
     private final OutboxName outbox;
     private Map<String, ColumnType> types = Map.of();
     private ChangeEvents.@Nullable Table table;
     private int limit = FIRST_ROWS;
+    private @Nullable Flush flush;
+    private boolean hasUnflushedRows;
 
     Reader(OutboxName outbox) {
       this.outbox = outbox;
@@ -122,8 +155,16 @@ final class PostgresRows {
               types.entrySet().stream()
                   .map(column -> selected(column.getKey(), column.getValue(), isWanted))
                   .collect(Collectors.joining(", ")),
-              outbox.quotedName());
+              outbox.quotedName(),
+              isFlushed());
       return CopiedRows.read(database, query, BYTES_PER_PAGE);
+    }
+
+    /** An SQL condition for the rows that the last flush covers. An old ID could wrap around. */
+    private String isFlushed() {
+      return flush == null || System.nanoTime() - flush.nanos > TimeUnit.MINUTES.toNanos(1)
+          ? "false"
+          : "age(xmin) > (SELECT age('%s'::xid))".formatted(flush.oldestOpen);
     }
 
     private void begin() throws SQLException {

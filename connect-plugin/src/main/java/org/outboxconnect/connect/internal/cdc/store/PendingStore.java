@@ -145,7 +145,7 @@ public interface PendingStore {
   /** Returns the state of each row, in the order of the keys. */
   List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException;
 
-  /** Makes all visible commits durable on this server, and returns an LSN after them. */
+  /** Makes the rows that have been read durable on this server, and returns an LSN after them. */
   long flush(OutboxName outbox) throws SQLException;
 
   /**
