@@ -25,6 +25,9 @@ public final class OutboxCdcSource extends SlotConnector {
       `message.prefix.*` have no effect, because the connector relays no logical decoding messages. \
       It also ignores `database.shutdown.drain.timeout.ms`, because it confirms the slot itself.
 
+      **Tasks.** With `tasks.max` above 1, a second task stands by, and takes over when the \
+      reader's worker dies or freezes. With `exactly.once.support=required`, there is one task.
+
       **Tables.** The publication decides what is relayed. An outbox that joins it needs no \
       connector change. Changes of tables that lack the event columns are ignored.
 

@@ -44,7 +44,12 @@ final class CdcSimulation {
   private final Operator operator;
   private final MemoryBroker broker = new MemoryBroker();
   private final Ledger ledger;
+
+  /** The only worker, or that of task 0. */
   private final MemoryWorker worker;
+
+  private final Workers workers;
+  private final boolean hasStandby;
   private final Writers writers;
   private final int pageRows;
   private final int interleavedPercent;
@@ -53,15 +58,19 @@ final class CdcSimulation {
   /** How often a row is removed directly after the relay has proven that none was. */
   private int removesAfterProofPercent;
 
-  private MemoryStore connection;
   private MemoryServer.Copy backup;
 
   CdcSimulation(long seed, Defect defect) {
+    this(seed, defect, false);
+  }
+
+  CdcSimulation(long seed, Defect defect, boolean hasStandby) {
     this.seed = seed;
+    this.hasStandby = hasStandby;
     this.defect = defect;
     this.schedule = new Schedule(seed);
     this.parks = schedule.chance(85);
-    boolean isExactlyOnce = schedule.chance(30);
+    boolean isExactlyOnce = schedule.chance(30) && !hasStandby;
     this.config = config(parks, isExactlyOnce);
     this.server =
         new MemoryServer(
@@ -70,8 +79,14 @@ final class CdcSimulation {
     this.operator = new Operator(server, schedule, ledger);
     this.faults = new StreamFaults(server, schedule);
     server.onHeartbeat = ledger::checkAcknowledgedTime;
+    MemoryWorker.Database database = new MemoryWorker.Database(server, this::connect, this::wrap);
     this.worker =
-        new MemoryWorker(config, this::connect, this::disconnect, broker, schedule, ledger);
+        new MemoryWorker(config, hasStandby ? Integer.valueOf(0) : null, null, database, broker, schedule, ledger);
+    this.workers = new Workers(schedule);
+    workers.add(worker);
+    if (hasStandby) {
+      workers.add(new MemoryWorker(config, 1, worker, database, broker, schedule, ledger));
+    }
     this.pageRows = schedule.between(1, 4);
     this.interleavedPercent = schedule.oneOf(List.of(0, 10, 30));
     schedule.note(
@@ -79,7 +94,7 @@ final class CdcSimulation {
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(server, schedule, ledger, parks);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
-    broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
+    broker.topicWithLowLimit = workers.all().stream().allMatch(each -> each.hasMetrics) && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
     server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
@@ -93,6 +108,9 @@ final class CdcSimulation {
       addFaults();
       inSomeSeeds(30, 3, this::lockTable);
       inSomeSeeds(35, 1, faults::loseSlot);
+    }
+    if (hasStandby) {
+      addFaultsOfWorkers();
     }
   }
 
@@ -120,28 +138,22 @@ final class CdcSimulation {
     return new CdcConfig(settings);
   }
 
-  private CdcStore connect() {
-    connection = new MemoryStore(server, schedule, config, pageRows);
-    return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
+  private MemoryStore connect() {
+    return new MemoryStore(server, schedule, config, pageRows);
   }
 
-  private void disconnect() {
-    if (connection != null) {
-      connection.close();
-    }
-    if (server.slotReader() instanceof MemoryStream stream) {
-      stream.close();
-    }
+  private CdcStore wrap(CdcStore connection) {
+    return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
   }
 
   /** Each seed has its own speeds, so that some have a backlog, a slow broker or a slow standby. */
   private void addWork() {
-    actions.add(new Action(200, worker::runTaskThread));
-    sometimes(40, worker::runBackgroundThread);
-    sometimes(80, worker::transmit);
-    sometimes(80, worker::acknowledge);
-    sometimes(20, worker::flushOffsets);
-    sometimes(10, worker::watch);
+    actions.add(new Action(200, workers.onOne(MemoryWorker::runTaskThread)));
+    sometimes(40, workers.onOne(MemoryWorker::runBackgroundThread));
+    sometimes(80, workers.onOne(MemoryWorker::transmit));
+    sometimes(80, workers.onOne(MemoryWorker::acknowledge));
+    sometimes(20, workers.onOne(MemoryWorker::flushOffsets));
+    sometimes(10, workers.onOne(MemoryWorker::watch));
     sometimes(20, writers::write);
     sometimes(15, writers::endTransaction);
     sometimes(15, () -> server.replicate(schedule.between(1, 8)));
@@ -159,12 +171,24 @@ final class CdcSimulation {
     actions.add(new Action(weight * schedule.oneOf(List.of(1, 2, 4)), action));
   }
 
+  private void kill() {
+    workers.onOne(hasStandby ? MemoryWorker::die : MemoryWorker::kill).run();
+  }
+
+  private void addFaultsOfWorkers() {
+    ledger.taskFroze(); // A task that has lost the lock can still send.
+    sometimes(10, workers.onOne(MemoryWorker::keepLockAlive));
+    sometimes(4, workers.onOne(MemoryWorker::comeBack));
+    inSomeSeeds(80, 1, () -> workers.freezeOne(this::step));
+    inSomeSeeds(30, 1, schedule.noted("end a lock's connection", workers.onOne(MemoryWorker::loseLock)));
+  }
+
   /** Two valid events of a topic are rarely parked together beside other faults. */
   private void addSmtOutages() {
     sometimes(6, () -> worker.chain.set(MemoryChain.Outage.OF_SMT));
     sometimes(6, this::repairTopics);
     inSomeSeeds(50, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
-    inSomeSeeds(30, 2, worker::kill);
+    inSomeSeeds(30, 2, this::kill);
     if (schedule.chance(40)) {
       worker.chain.dropSeenEvents();
       operator.beforeResolving = worker.chain::forget;
@@ -175,7 +199,7 @@ final class CdcSimulation {
     server.backlogRows = schedule.between(1, 3);
     writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
     sometimes(schedule.oneOf(List.of(1, 10)), writers::finishCommit);
-    sometimes(schedule.between(1, 2), worker::kill);
+    sometimes(schedule.between(1, 2), this::kill);
     inSomeSeeds(30, 1, writers::writeOnlyToWal);
     removesAfterProofPercent = schedule.oneOf(List.of(0, 20, 20));
     inSomeSeeds(30, 1, this::hinderStream);
@@ -184,10 +208,10 @@ final class CdcSimulation {
 
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */
   private void addFaults() {
-    inSomeSeeds(70, 5, worker::kill);
-    inSomeSeeds(25, 3, worker::interruptNextBatch);
-    inSomeSeeds(40, 3, () -> worker.stop("it is restarted"));
-    inSomeSeeds(40, 3, schedule.noted("end the task's connections", this::disconnect));
+    inSomeSeeds(70, 5, this::kill);
+    inSomeSeeds(25, 3, workers.onOne(MemoryWorker::interruptNextBatch));
+    inSomeSeeds(40, 3, workers.onOne(each -> each.stop("it is restarted")));
+    inSomeSeeds(40, 3, schedule.noted("end the task's connections", workers.onOne(MemoryWorker::disconnect)));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
@@ -214,7 +238,7 @@ final class CdcSimulation {
     if (schedule.chance(60)) {
       addFaults();
     } else {
-      inSomeSeeds(70, 3, worker::kill);
+      inSomeSeeds(70, 3, this::kill);
     }
     writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
     writers.missedPercent = schedule.oneOf(List.of(0, 0, 0, 10));
@@ -227,7 +251,7 @@ final class CdcSimulation {
     inSomeSeeds(20, 2, faults::keepRows);
     inSomeSeeds(50, 1, this::hinderStream);
     sometimes(1, faults::freeStream);
-    inSomeSeeds(30, 2, worker::freeze);
+    inSomeSeeds(hasStandby ? 0 : 30, 2, worker::freeze);
     inSomeSeeds(3, 1, writers::loadOldRow);
   }
 
@@ -336,7 +360,11 @@ final class CdcSimulation {
       drain();
       ledger.checkGaps();
       server.backlogRows = Integer.MAX_VALUE;
-      checkDelays();
+      if (hasStandby) {
+        checkTakeover();
+      } else {
+        checkDelays();
+      }
       return ledger;
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(
@@ -355,7 +383,7 @@ final class CdcSimulation {
   /** Runs only {@link DelayPhase#runBesideSlowStream}, and then delivers the rest. */
   List<Integer> runBesideSlowStream() {
     actions.clear();
-    actions.add(new Action(1, worker::acknowledge));
+    actions.add(new Action(1, workers.onOne(MemoryWorker::acknowledge)));
     server.backlogRows = 8;
     List<Integer> returns =
         new DelayPhase(schedule, server, broker, worker, writers, ledger).runBesideSlowStream();
@@ -367,6 +395,7 @@ final class CdcSimulation {
   private void drain() {
     schedule.note("the faults and the writers stop");
     removesAfterProofPercent = 0;
+    workers.all().forEach(MemoryWorker::comeBack);
     releaseLock();
     repairTopics();
     addOnlyHealthyWork();
@@ -384,13 +413,13 @@ final class CdcSimulation {
 
   private void addOnlyHealthyWork() {
     actions.clear();
-    actions.add(new Action(6, worker::runTaskThread));
-    Stream.<Runnable>of(worker::transmit, worker::acknowledge)
+    actions.add(new Action(6, workers.onOne(MemoryWorker::runTaskThread)));
+    Stream.<Runnable>of(workers.onOne(MemoryWorker::transmit), workers.onOne(MemoryWorker::acknowledge))
         .forEach(work -> actions.add(new Action(3, work)));
     Stream.<Runnable>of(
-            worker::runBackgroundThread,
-            worker::flushOffsets,
-            worker::watch,
+            workers.onOne(MemoryWorker::runBackgroundThread),
+            workers.onOne(MemoryWorker::flushOffsets),
+            workers.onOne(MemoryWorker::watch),
             () -> server.replicate(8),
             operator::resolveEventThatNeedsIt,
             worker::deleteOffsetOfOtherHistory,
@@ -398,6 +427,9 @@ final class CdcSimulation {
             writers::finishCommit,
             writers::endTransaction)
         .forEach(work -> actions.add(new Action(1, work)));
+    if (hasStandby) {
+      actions.add(new Action(1, workers.onOne(MemoryWorker::keepLockAlive)));
+    }
   }
 
   /** Whether no row is left, and the relay streams its slot again. */
@@ -413,6 +445,14 @@ final class CdcSimulation {
         && ledger.outstanding().isEmpty();
   }
 
+  /** The standby alone must deliver the next event, and return to the slot. */
+  private void checkTakeover() {
+    schedule.note("the reader's worker dies for good");
+    workers.all().stream().filter(MemoryWorker::isReader).toList().forEach(MemoryWorker::die);
+    commitPassingEvent();
+    runUntil(this::isDrained);
+  }
+
   private void checkDelays() {
     List<Supplier<DelayPhase.Disruption>> disruptions = disruptions();
     if (disruptions.isEmpty()) {
@@ -420,8 +460,8 @@ final class CdcSimulation {
     }
     // These run between the calls of a poll. The phase itself schedules everything else.
     actions.clear();
-    actions.add(new Action(1, worker::transmit));
-    actions.add(new Action(1, worker::acknowledge));
+    actions.add(new Action(1, workers.onOne(MemoryWorker::transmit)));
+    actions.add(new Action(1, workers.onOne(MemoryWorker::acknowledge)));
     new DelayPhase(schedule, server, broker, worker, writers, ledger)
         .run(schedule.oneOf(disruptions).get());
     addOnlyHealthyWork();
@@ -457,7 +497,7 @@ final class CdcSimulation {
       if (step == MAX_STEPS_TO_DRAIN) {
         throw new AssertionError(
             "The relay does not finish, and has not delivered " + ledger.outstanding());
-      } else if (worker.takeLongBackoff()) {
+      } else if (workers.all().stream().anyMatch(MemoryWorker::takeLongBackoff)) {
         commitPassingEvent();
         // The task that delivers it can be restarted for its metrics before it retries the suspect.
         stepOfSecondEvent = step + schedule.between(1, 1_000);

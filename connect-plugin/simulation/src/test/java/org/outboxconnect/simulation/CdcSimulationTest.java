@@ -29,6 +29,20 @@ class CdcSimulationTest {
   }
 
   @Test
+  void should_lose_nothing_and_keep_the_order_with_a_standby() {
+    Set<String> steps = new HashSet<>();
+    for (long seed = FIRST; seed < FIRST + Math.ceilDiv(SEEDS, 5); seed++) {
+      CdcSimulation simulation = new CdcSimulation(seed, Defect.NONE, true);
+      simulation.run();
+      steps.addAll(simulation.steps());
+    }
+    if (SEEDS >= 250) {
+      assertThat(steps)
+          .contains("freeze task 0 between two calls", "freeze task 1 between two calls");
+    }
+  }
+
+  @Test
   void should_kill_the_task_after_each_step_of_a_drain() {
     List<String> stepsOfDrain =
         List.of(

@@ -90,14 +90,15 @@ final class Ledger {
     }
   }
 
-  void taskStarted() {
-    tasks++;
+  /** Returns the task's number. */
+  int taskStarted() {
+    return ++tasks;
   }
 
-  /** Only the task that ran during a discard may still send the event, in an automatic retry. */
-  void sent(String id) {
+  /** Only a task that ran during a discard may still send the event, in an automatic retry. */
+  void sent(String id, int task) {
     require(
-        discardedDuringTask.getOrDefault(id, tasks) == tasks,
+        discardedDuringTask.getOrDefault(id, task) >= task,
         "The discarded event #%d is sent",
         Event.numberOf(id));
     Event event = eventOf(id);

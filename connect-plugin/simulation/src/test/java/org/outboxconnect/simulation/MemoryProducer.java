@@ -45,6 +45,7 @@ final class MemoryProducer {
   private final MemoryBroker broker;
   private final Schedule schedule;
   private final Ledger ledger;
+  private final int taskNumber;
   private final ChangeInspector inspector;
   private final ProducerLink link;
   private final boolean isTransactional;
@@ -72,7 +73,7 @@ final class MemoryProducer {
 
   void reportTo(SimulatedTask started) {
     task = started;
-    ledger.taskStarted();
+    this.taskNumber = ledger.taskStarted();
   }
 
   String topicOf(SourceRecord record) {
@@ -102,7 +103,7 @@ final class MemoryProducer {
     records.add(new Sent(record, broker.partitionOf(inspector.topic(record), (String) key)));
     schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
     if (!ChangeEvents.isHeartbeat(record)) {
-      ledger.sent(idOf(record));
+      ledger.sent(idOf(record), taskNumber);
     }
   }
 

@@ -183,6 +183,8 @@ final class MemoryServer {
   /** The connection that has the reader's advisory lock, or null. */
   MemoryStore tableReader;
 
+  final List<MemoryReaderLock> readerLocks = new ArrayList<>();
+
   /** The transactions for which the creation of the slot waits; null unless it is being created. */
   private List<Transaction> awaitedBySlot;
 

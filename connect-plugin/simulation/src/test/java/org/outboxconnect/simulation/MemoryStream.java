@@ -15,7 +15,7 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 /** A reader of the slot. Its batches can end inside a transaction. */
 final class MemoryStream implements ChangeStream {
 
-  private final MemoryStore store;
+  final MemoryStore store;
   private final MemoryServer server;
   private final Wire wire;
   private final Position.Origin origin;

@@ -7,7 +7,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.SimulatedTask;
@@ -16,6 +18,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.connect.internal.delivery.restart.SimulatedConnector;
@@ -50,6 +53,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     void run() throws InterruptedException;
   }
 
+  /** The server, and how a task reaches it. */
+  record Database(MemoryServer server, Supplier<MemoryStore> connect, UnaryOperator<CdcStore> wrap) {}
+
   private record Zombie(SimulatedTask task, MemoryProducer producer, List<SteppedThread> threads) {}
 
   private record Delayed(long atNanos, Runnable work) {}
@@ -64,14 +70,20 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private final CdcConfig config;
   private final boolean parks;
   private final MemoryTaskThread.Habits habits;
-  private final Supplier<CdcStore> database;
-  private final Runnable disconnect;
+  private final Database database;
+
+  /** The task's index, or null if the connector has one task. */
+  private final Integer index;
+
   private final MemoryBroker broker;
   private final Schedule schedule;
   private final Ledger ledger;
   private final List<SteppedThread> threads = new ArrayList<>();
   private final List<Delayed> delayed = new ArrayList<>();
-  private Position storedOffset = Position.NONE;
+  private final AtomicReference<Position> storedOffset;
+  private final List<MemoryStore> connections = new ArrayList<>();
+  private final List<MemoryReaderLock> locks = new ArrayList<>();
+  private boolean isDown;
   private Map<String, String> taskSettings = Map.of();
   private boolean isStartRequested;
   private boolean failsRequestedStarts;
@@ -91,24 +103,26 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private int bufferCapacity = Integer.MAX_VALUE;
 
   /**
-   * @param disconnect ends the database connections of a task that is gone
+   * @param first the worker of task 0, whose cluster this one joins; null if this is that worker
    */
   MemoryWorker(
       CdcConfig config,
-      Supplier<CdcStore> database,
-      Runnable disconnect,
+      Integer index,
+      MemoryWorker first,
+      Database database,
       MemoryBroker broker,
       Schedule schedule,
       Ledger ledger) {
     this.config = config;
     this.parks = new ConnectorModel(config.given()).parks();
     this.database = database;
-    this.disconnect = disconnect;
+    this.index = index;
+    this.storedOffset = first == null ? new AtomicReference<>(Position.NONE) : first.storedOffset;
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
-    this.connector = new SimulatedConnector(schedule, this::reconfigure);
-    this.chain = new MemoryChain(schedule.chance(70));
+    this.connector = first == null ? new SimulatedConnector(schedule, this::reconfigure) : first.connector;
+    this.chain = first == null ? new MemoryChain(schedule.chance(70)) : first.chain;
     this.hasMetrics = schedule.chance(75);
     this.habits =
         new MemoryTaskThread.Habits(
@@ -118,7 +132,10 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   /** Does what the task's thread does next. */
   void runTaskThread() {
-    if (callsInProgress > 0 || isFailed) {
+    if (index != null && callsInProgress == 0) {
+      applyTaskSettings(); // Each of two workers learns of a restart in its own time.
+    }
+    if (callsInProgress > 0 || isFailed || isDown) {
       return;
     } else if (task == null) {
       start();
@@ -152,10 +169,16 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       return;
     }
     isStartRequested = false;
-    schedule.note("start a task");
+    schedule.note("start " + this);
     Map<String, String> settings = new HashMap<>(config.given());
     settings.putAll(taskSettings);
     connector.answer(settings);
+    ReaderLock lock = ReaderLock.UNSHARED;
+    if (index != null) {
+      settings.put(CdcConfig.TASK_INDEX, index.toString());
+      locks.add(new MemoryReaderLock(database.server, settings));
+      lock = locks.getLast();
+    }
     surroundings = new SimulatedDelivery(this, schedule);
     producer =
         new MemoryProducer(
@@ -171,8 +194,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       task =
           new SimulatedTask(
               new CdcConfig(settings),
-              database,
-              () -> storedOffset,
+              this::connect,
+              lock,
+              storedOffset::get,
               this::newThread,
               schedule,
               surroundings);
@@ -181,6 +205,55 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       Ledger.require(!parks, "A task that parks does not start: %s", missingTopic.getMessage());
       schedule.blockFor(1_000);
     }
+  }
+
+  private CdcStore connect() {
+    connections.add(database.connect.get());
+    return database.wrap.apply(connections.getLast());
+  }
+
+  /** Ends the database connections of the task's sessions. */
+  void disconnect() {
+    if (database.server.slotReader() instanceof MemoryStream stream
+        && connections.contains(stream.store)) {
+      stream.close();
+    }
+    connections.forEach(MemoryStore::close);
+    connections.clear();
+  }
+
+  void loseLock() {
+    locks.forEach(MemoryReaderLock::close);
+  }
+
+  void keepLockAlive() {
+    locks.forEach(MemoryReaderLock::keepAlive);
+  }
+
+  boolean isReader() {
+    return task != null && locks.getLast().isHeld();
+  }
+
+  boolean isInCall() {
+    return callsInProgress > 0;
+  }
+
+  /** Kills the worker, which stays away until {@link #comeBack}. */
+  void die() {
+    isDown = true;
+    delayed.clear();
+    loseLock();
+    isFailed = false;
+    kill();
+  }
+
+  void comeBack() {
+    isDown = false;
+  }
+
+  @Override
+  public String toString() {
+    return index == null ? "a task" : "task " + index;
   }
 
   private ExecutorService newThread() {
@@ -271,7 +344,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   private void store(Position offset) {
     schedule.note("store offset " + offset.commitLsn() + " of " + offset.identity());
-    storedOffset = Position.of(new HashMap<>(offset));
+    storedOffset.set(Position.of(new HashMap<>(offset)));
     task.commit();
   }
 
@@ -332,7 +405,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private void reconfigure() {
     requestedRestarts++;
     isStartRequested = true;
-    applyTaskSettings();
+    if (index == null) {
+      applyTaskSettings();
+    }
   }
 
   /** Connect restarts the task only if its settings have changed. */
@@ -346,6 +421,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       schedule.blockFor(GRACEFUL_STOP_MILLIS);
     }
     stop("the connector restarts it");
+    loseLock();
   }
 
   /** The worker with the Connector object dies. The task runs on another one. */
@@ -375,7 +451,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       schedule.note("another worker starts the Connector");
       isConnectorLost = false;
       connector.replace();
-      applyTaskSettings();
+      if (index == null) {
+        applyTaskSettings();
+      }
     }
     connector.setListening(!isConnectorLost);
   }
@@ -473,7 +551,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private void forgetTask() {
     task = null;
     threads.clear();
-    disconnect.run();
+    disconnect();
   }
 
   /** The part of {@code outboxctl recover} that concerns the connector. */
@@ -481,7 +559,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     if (needsOffsetReset && callsInProgress == 0) {
       stop("recover deletes its offset");
       needsOffsetReset = false;
-      storedOffset = Position.NONE;
+      storedOffset.set(Position.NONE);
       ledger.offsetsDeleted();
     }
   }

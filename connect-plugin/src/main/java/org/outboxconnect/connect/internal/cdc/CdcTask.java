@@ -18,7 +18,10 @@ import org.outboxconnect.connect.internal.cdc.config.Remedies;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.connect.internal.cdc.reader.FastPath;
 import org.outboxconnect.connect.internal.delivery.Delivery;
@@ -46,6 +49,7 @@ public final class CdcTask extends SourceTask {
   private final Progress progress = new Progress();
 
   private CdcConfig config;
+  private RestartChannel restarts;
   private volatile @Nullable Delivery delivery;
   private volatile @Nullable RelaySource source;
 
@@ -64,8 +68,8 @@ public final class CdcTask extends SourceTask {
   @Override
   public synchronized void start(Map<String, String> given) {
     SingleRelease.require();
-    RestartChannel restarts = new RestartChannel(given, () -> connect(new CdcConfig(given)));
-    restarts.answer(given, 0);
+    restarts = new RestartChannel(given, () -> connect(new CdcConfig(given)));
+    restarts.answer(given, 0); // Either task answers for both.
     config = new CdcConfig(given);
     List<Problem> problems = CdcValidation.settingProblems(config.given());
     if (!problems.isEmpty()) {
@@ -77,8 +81,9 @@ public final class CdcTask extends SourceTask {
     RelaySource events = new RelaySource(config);
     source = events;
     Delivery started =
-        worker.start(new WorkerSetup.Task(given, 0, context), events.inspector, events, feedback);
+        worker.start(new WorkerSetup.Task(given, config.taskIndex(), context), events.inspector, events, feedback);
     delivery = started;
+    Parking parking = events.parking(started, progress.parking);
     TaskServices services =
         new TaskServices(
             config,
@@ -87,7 +92,8 @@ public final class CdcTask extends SourceTask {
             Ticker.SYSTEM,
             started.gate(),
             progress,
-            events.parking(started, progress.parking));
+            config.hasStandby() ? new PostgresReaderLock(config) : ReaderLock.UNSHARED,
+            parking);
     Relay created = events.start(started, services, sessions(services));
     ConnectorModel connector = new ConnectorModel(config.given());
     GuardHost.setForThread(
@@ -141,7 +147,7 @@ public final class CdcTask extends SourceTask {
       try {
         started.stop();
       } finally {
-        requireNonNull(source).close();
+        requireNonNull(source).close(restarts.restarted());
       }
     }
   }

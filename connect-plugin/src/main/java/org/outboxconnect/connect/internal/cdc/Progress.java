@@ -46,6 +46,9 @@ final class Progress {
   /** When the last drain of a backlog from the tables began, or null. */
   volatile @Nullable Long drainNanos;
 
+  /** Whether the task has stood by, and has not opened the slot since. */
+  boolean isTakingOver;
+
   private @Nullable Problem streamFault;
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();

@@ -36,6 +36,12 @@ final class Relay {
    */
   private static final Duration BYPASS_BACKOFF = Duration.ofSeconds(2);
 
+  /** How often the standby tries the reader's lock. */
+  private static final Duration STANDBY_INTERVAL = Duration.ofMillis(250);
+
+  /** How long the second task waits at its start, so that the first usually becomes the reader. */
+  private static final Duration HEAD_START = Duration.ofSeconds(1);
+
   /** Filters the records just before they are added to the gate. */
   interface Admission {
     /**
@@ -55,13 +61,14 @@ final class Relay {
   private long nextAttempt;
   private @Nullable Long blockedSince;
   private String lastFailure = "";
+  private boolean isStandby;
 
   Relay(TaskServices services, SlotSession.Opener opener) {
     this.opener = opener;
     this.services = services;
     this.config = services.config();
     this.ticker = services.ticker();
-    this.nextAttempt = ticker.nanos();
+    this.nextAttempt = ticker.nanos() + config.taskIndex() * HEAD_START.toNanos();
   }
 
   /**
@@ -75,11 +82,14 @@ final class Relay {
       // records. The next session resumes from the offset that Connect has stored, and that offset
       // covers only acknowledged records. A session that began earlier would send the
       // unacknowledged records again, which exactly-once delivery does not allow.
-      if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
+      if (isAttemptDue() && lastReceipt.isAcknowledged()) {
         connect();
       } else {
         ticker.sleep(50);
       }
+      return;
+    } else if (!services.lock().isHeld()) {
+      retryOrFail(new PlannedEnd("The task has lost the reader's lock"));
       return;
     }
     List<SourceRecord> records;
@@ -90,9 +100,7 @@ final class Relay {
       return;
     }
     if (!records.isEmpty()) {
-      backoff = FIRST_BACKOFF;
-      blockedSince = null;
-      lastFailure = "";
+      forgetFailures();
     }
     List<SourceRecord> admitted = admission.admit(records);
     lastReceipt = services.gate().add(admitted);
@@ -103,11 +111,18 @@ final class Relay {
   }
 
   /**
-   * Opens a session. If that fails for a reason that may be temporary, a later call of {@link
+   * Opens a session, unless the task has to stand by. If that fails for a reason that may be temporary, a later call of {@link
    * #fillGate} tries again. Any other failure is thrown.
    */
   void connect() {
     try {
+      if (!isAttemptDue()) {
+        return;
+      } else if (!services.lock().acquire()) {
+        standBy();
+        return;
+      }
+      isStandby = false;
       SlotSession opened = opener.open();
       session = opened;
       opened.start();
@@ -118,6 +133,27 @@ final class Relay {
       retryOrFail(new RetriableException("Interrupted while connecting", e));
       Thread.currentThread().interrupt();
     }
+  }
+
+  private boolean isAttemptDue() {
+    return ticker.nanos() - nextAttempt >= 0;
+  }
+
+  private void standBy() {
+    if (!isStandby) {
+      LOG.info("Standing by, because the other task reads slot [{}]", config.slot());
+    }
+    isStandby = true;
+    services.progress().isTakingOver = true;
+    services.progress().obstacle.clear();
+    forgetFailures();
+    nextAttempt = ticker.nanos() + STANDBY_INTERVAL.toNanos();
+  }
+
+  private void forgetFailures() {
+    backoff = FIRST_BACKOFF;
+    blockedSince = null;
+    lastFailure = "";
   }
 
   private void retryOrFail(Exception failure) {

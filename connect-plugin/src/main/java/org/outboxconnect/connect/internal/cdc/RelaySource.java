@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -175,11 +176,25 @@ final class RelaySource implements EventSource {
     }
   }
 
-  void close() {
+  /**
+   * Ends the session, and then releases the reader's lock.
+   *
+   * @param restart completes when the restart that the task may have requested is done
+   */
+  void close(CompletionStage<?> restart) {
     Running task = running;
     running = null;
-    if (task != null) {
+    if (task == null) {
+      return;
+    }
+    try {
       task.relay.close();
+    } finally {
+      if (task.delivery.hasRequestedRestart()) {
+        task.services.lock().closeAfter(restart);
+      } else {
+        task.services.lock().close();
+      }
     }
   }
 }

@@ -19,6 +19,7 @@ import org.outboxconnect.connect.internal.cdc.pending.Lateness;
 import org.outboxconnect.connect.internal.cdc.pending.TableThenSlot;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.read.FilteredStream;
+import org.outboxconnect.connect.internal.cdc.read.OpeningStream;
 import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
 import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
@@ -55,7 +56,7 @@ final class Session extends StreamingSession {
      */
     DRAINING,
 
-    /** The stream keeps failing. The tables supply the events until its next attempt is due. */
+    /** The stream cannot be read. The tables supply the events until its next attempt is due. */
     RESTING,
 
     /**
@@ -152,7 +153,14 @@ final class Session extends StreamingSession {
           new Drain(
               store, bypass.baselines().get(0).outbox().installation(), store.slot().flushedLsn());
     }
-    FilteredStream changes = state == State.STREAMING ? stream() : withoutStream();
+    FilteredStream changes;
+    if (state != State.STREAMING) {
+      changes = withoutStream();
+    } else if (progress.isTakingOver && bypass.beginTakeover()) {
+      changes = takeOver();
+    } else {
+      changes = stream();
+    }
     records =
         new TableThenSlot(bypass, changes, store, progress.unsettled, config, services.ticker());
   }
@@ -167,7 +175,29 @@ final class Session extends StreamingSession {
         slot.verify(services.parking() == null ? stored : unlessHeldEventsDiffer(stored, slot));
     long startLsn = store.slot().idlePosition();
     dispatcher = new Dispatcher(services, store, id);
-    ChangeStream changes = store.stream(origin(startLsn));
+    return filtered(store.stream(origin(startLsn)), startLsn, delivered);
+  }
+
+  /**
+   * Opens the slot in the background, or rests while the previous reader's WAL sender still has it.
+   * The stored offset is not verified, because that would delay the events, and the rows show what
+   * has been delivered.
+   */
+  private @Nullable FilteredStream takeOver() throws SQLException {
+    var unusedStream = withoutStream();
+    if (store.slot().isInUse()) {
+      state = State.RESTING;
+      var unusedIsOn = bypass.begin("another process still has it; see active_pid in pg_replication_slots");
+      return null;
+    }
+    long startLsn = store.slot().idlePosition();
+    OpeningStream changes = new OpeningStream(services.ticker());
+    repairs.request(() -> changes.continueWith(store.stream(origin(startLsn))));
+    return filtered(changes, startLsn, new Slot.Delivered(Position.NONE, false));
+  }
+
+  private FilteredStream filtered(ChangeStream changes, long startLsn, Slot.Delivered delivered) {
+    progress.isTakingOver = false;
     noteStream(changes, startLsn);
     store.onShutdown(this::closeStream);
     return new FilteredStream(

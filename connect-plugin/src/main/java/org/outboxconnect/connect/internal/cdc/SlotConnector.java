@@ -16,8 +16,8 @@ import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * What the two connectors that read a slot have in common. Each runs one {@link CdcTask}, and
- * restarts it when the task asks for that, or when a problem in the database has been fixed.
+ * What the two connectors that read a slot have in common. Each runs its {@link CdcTask}s, and
+ * restarts them when a task asks for that, or when a problem in the database has been fixed.
  */
 public abstract class SlotConnector extends SourceConnector {
 
@@ -42,15 +42,30 @@ public abstract class SlotConnector extends SourceConnector {
     restarts.listen(standing);
   }
 
-  /** Returns the settings of a single task, because a slot can have only one reader. */
+  /**
+   * Returns the settings of the reader, and of a standby if there may be one. Under exactly-once, a
+   * standby could not fence its predecessor's producer. On one table, it would have no rows to send.
+   */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
     Map<String, String> task = new HashMap<>(taskSettings);
+    task.remove(CdcConfig.TASK_INDEX);
     StandingRestart standing = restart;
     if (standing != null) {
+      // One answer is enough. Otherwise a lost worker would make the restart repeat.
       task.putAll(standing.settingsOfTasks(1));
     }
-    return List.of(task);
+    CdcConfig config = new CdcConfig(task);
+    if (maxTasks < 2 || config.requiresExactlyOnce() || config.isOneTable()) {
+      return List.of(task);
+    }
+    return List.of(numbered(task, 0), numbered(task, 1));
+  }
+
+  private static Map<String, String> numbered(Map<String, String> task, int index) {
+    Map<String, String> settings = new HashMap<>(task);
+    settings.put(CdcConfig.TASK_INDEX, Integer.toString(index));
+    return settings;
   }
 
   @Override

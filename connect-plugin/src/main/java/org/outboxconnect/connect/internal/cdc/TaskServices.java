@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.delivery.gate.SendGate;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
@@ -28,4 +29,5 @@ record TaskServices(
     Ticker ticker,
     SendGate gate,
     Progress progress,
+    ReaderLock lock,
     @Nullable Parking parking) {}

@@ -433,4 +433,9 @@ public final class Delivery {
   public boolean hasGivenUp() {
     return supervisor.hasGivenUp();
   }
+
+  /** Whether the task has asked its connector for a restart, or will after a delay. */
+  public boolean hasRequestedRestart() {
+    return supervisor.hasRequestedRestart();
+  }
 }

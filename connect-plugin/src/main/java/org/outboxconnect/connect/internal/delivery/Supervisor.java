@@ -128,6 +128,10 @@ final class Supervisor {
                     .requestRestart(HistoryText.write(restart.history(), ticker.epochMillis())));
   }
 
+  boolean hasRequestedRestart() {
+    return last != null;
+  }
+
   /**
    * Whether this task has requested a restart because of a fault, and so expects no further
    * acknowledgments from its producer.

@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -8,6 +9,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -23,6 +25,7 @@ public final class SimulatedTask {
   public SimulatedTask(
       CdcConfig config,
       Supplier<CdcStore> database,
+      ReaderLock lock,
       Supplier<Position> storedOffset,
       Supplier<ExecutorService> threads,
       Ticker ticker,
@@ -39,6 +42,7 @@ public final class SimulatedTask {
             ticker,
             delivery.gate(),
             progress,
+            lock,
             source.parking(delivery, progress.parking));
     this.relay = source.start(delivery, services, () -> Session.open(services, database.get()));
   }
@@ -77,6 +81,6 @@ public final class SimulatedTask {
 
   public void stop() {
     delivery.stop();
-    source.close();
+    source.close(new CompletableFuture<>());
   }
 }

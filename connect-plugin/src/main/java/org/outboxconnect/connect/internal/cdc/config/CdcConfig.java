@@ -30,6 +30,10 @@ public final class CdcConfig {
   public static final String PASSWORD = "database.password";
   public static final String CONNECTION_FACTORY = "database.connection.factory.class";
   public static final String SLOT = "slot.name";
+
+  /** The setting in which the connector numbers its tasks, if it has two. */
+  public static final String TASK_INDEX = "task.index";
+
   public static final String PUBLICATION = "publication.name";
   static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
   static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
@@ -329,5 +333,14 @@ public final class CdcConfig {
 
   public boolean requiresExactlyOnce() {
     return "required".equalsIgnoreCase(given.getOrDefault("exactly.once.support", "").strip());
+  }
+
+  /** Whether the task with these settings is one of two, of which one stands by. */
+  public boolean hasStandby() {
+    return given.containsKey(TASK_INDEX);
+  }
+
+  public int taskIndex() {
+    return Integer.parseInt(given.getOrDefault(TASK_INDEX, "0"));
   }
 }

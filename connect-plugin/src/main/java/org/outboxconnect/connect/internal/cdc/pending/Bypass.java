@@ -117,6 +117,16 @@ public final class Bypass {
     return isOn();
   }
 
+  /** Lets the tables supply all events of a new reader, if they can. Returns whether they do. */
+  public boolean beginTakeover() throws SQLException {
+    if (!isPossible() || !store.pendingRows().mayBypassSlot()) {
+      return false;
+    }
+    LOG.info("Taking over slot [{}]. The table supplies the events meanwhile", config.slot());
+    switchTo(true);
+    return isOn();
+  }
+
   /** Reacts to a stream that has not delivered the commits before this LSN for too long. */
   void streamIsLate(long lsn) throws SQLException {
     if (baselines.isEmpty() || ticker.nanos() - nextAttemptNanos < 0) {

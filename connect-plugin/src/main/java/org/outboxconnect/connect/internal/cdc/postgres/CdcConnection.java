@@ -31,7 +31,7 @@ public final class CdcConnection implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** How long the server waits for a worker that may be frozen, before it ends the connection. */
-  private static final Duration FROZEN_AFTER = Duration.ofSeconds(15);
+  public static final Duration FROZEN_AFTER = Duration.ofSeconds(10);
 
   private static final String LOCK_TIMEOUT = "10s";
   private static final SessionSettings SESSION =

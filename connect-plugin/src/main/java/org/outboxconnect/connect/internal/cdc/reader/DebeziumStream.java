@@ -120,16 +120,24 @@ public final class DebeziumStream implements ChangeStream {
     // cannot run SET on Debezium's replication connection. The user's options come last, so they
     // take precedence.
     settings.remove("database.options");
+    SessionSettings session = SessionSettings.BASE;
+    long senderTimeout = database.senderTimeoutMillis();
+    long frozenAfter = CdcConnection.FROZEN_AFTER.toMillis();
+    if (config.hasStandby() && (senderTimeout == 0 || senderTimeout > frozenAfter)) {
+      // A frozen reader then loses the slot together with its lock.
+      senderTimeout = frozenAfter;
+      session = session.with("wal_sender_timeout", Long.toString(frozenAfter));
+    }
     settings.put(
         "driver.options",
-        SessionSettings.BASE.startupOptions(database.major())
+        session.startupOptions(database.major())
             + " "
             + config.driverProperties().getProperty("options", ""));
     // Debezium reads nothing while its queue is full, so it misses the server's requests for a
     // status, and must send one in time by itself.
     settings.put(
         CdcConfig.STATUS_INTERVAL,
-        Long.toString(config.statusMillis(database.senderTimeoutMillis())));
+        Long.toString(config.statusMillis(senderTimeout)));
     DebeziumStream stream;
     try {
       stream =

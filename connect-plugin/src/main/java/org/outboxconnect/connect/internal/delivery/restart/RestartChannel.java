@@ -5,6 +5,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,6 +68,7 @@ public final class RestartChannel implements AutoCloseable {
   private final Connections connections;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final AtomicLong requests = new AtomicLong();
+  private final CompletableFuture<?> restarted = new CompletableFuture<>();
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** Creates the channel, without connecting yet. */
@@ -155,9 +158,18 @@ public final class RestartChannel implements AutoCloseable {
     long number = requests.incrementAndGet();
     String text = request.text();
     Resending resending = Resending.ofRequest(Ticker.SYSTEM);
-    start(() ->
-        resending.until(
-            () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis())));
+    start(() -> {
+      resending.until(
+          () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis()));
+      if (requests.get() == number) {
+        restarted.complete(null);
+      }
+    });
+  }
+
+  /** Completes when the connector has restarted its tasks as requested, or cannot be reached. */
+  public CompletionStage<?> restarted() {
+    return restarted;
   }
 
   /**

@@ -35,7 +35,7 @@ public final class StandingRestart {
    * The task setting that identifies a restart. A new value causes the restart, because Connect
    * restarts a task whose configuration changes, even if that task has failed.
    */
-  static final String ID_KEY = "task.restart.id";
+  public static final String ID_KEY = "task.restart.id";
 
   private static final Logger LOG = LoggerFactory.getLogger(StandingRestart.class);
 

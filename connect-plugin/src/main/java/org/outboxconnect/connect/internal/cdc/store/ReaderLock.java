@@ -1,0 +1,51 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Decides which of a connector's two tasks is the <i>reader</i>, and which the <i>standby</i>. The
+ * reader keeps the lock between its sessions. The lock only elects it; each session still excludes
+ * any other through {@link PendingStore#becomeReader}.
+ *
+ * <p>Only tasks of the same restart compete, so a task that is slow to stop cannot keep the lock
+ * from its successors.
+ */
+public interface ReaderLock extends AutoCloseable {
+
+  /** The lock of a task that has no standby. */
+  ReaderLock UNSHARED =
+      new ReaderLock() {
+        @Override
+        public boolean acquire() {
+          return true;
+        }
+
+        @Override
+        public boolean isHeld() {
+          return true;
+        }
+
+        @Override
+        public void closeAfter(CompletionStage<?> restart) {}
+
+        @Override
+        public void close() {}
+      };
+
+  /** Takes the lock without waiting, unless this task has it, and returns whether it has. */
+  boolean acquire() throws SQLException;
+
+  /** Whether this task had the lock a moment ago. It needs no query. */
+  boolean isHeld();
+
+  /**
+   * Releases the lock, but keeps the other task from taking it until a restart has replaced both.
+   * That task lacks what this one has learned about its failure, such as the events that a probe
+   * has passed through the SMTs.
+   */
+  void closeAfter(CompletionStage<?> restart);
+
+  @Override
+  void close();
+}
