@@ -81,7 +81,14 @@ final class CdcSimulation {
     server.onHeartbeat = ledger::checkAcknowledgedTime;
     MemoryWorker.Database database = new MemoryWorker.Database(server, this::connect, this::wrap);
     this.worker =
-        new MemoryWorker(config, hasStandby ? Integer.valueOf(0) : null, null, database, broker, schedule, ledger);
+        new MemoryWorker(
+            config,
+            hasStandby ? Integer.valueOf(0) : null,
+            null,
+            database,
+            broker,
+            schedule,
+            ledger);
     this.workers = new Workers(schedule);
     workers.add(worker);
     if (hasStandby) {
@@ -94,7 +101,10 @@ final class CdcSimulation {
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(server, schedule, ledger, parks);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
-    broker.topicWithLowLimit = workers.all().stream().allMatch(each -> each.hasMetrics) && schedule.chance(10) ? "invoice" : null;
+    broker.topicWithLowLimit =
+        workers.all().stream().allMatch(each -> each.hasMetrics) && schedule.chance(10)
+            ? "invoice"
+            : null;
     broker.changesKeys = schedule.chance(15);
     server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
@@ -180,7 +190,8 @@ final class CdcSimulation {
     sometimes(10, workers.onOne(MemoryWorker::keepLockAlive));
     sometimes(4, workers.onOne(MemoryWorker::comeBack));
     inSomeSeeds(80, 1, () -> workers.freezeOne(this::step));
-    inSomeSeeds(30, 1, schedule.noted("end a lock's connection", workers.onOne(MemoryWorker::loseLock)));
+    inSomeSeeds(
+        30, 1, schedule.noted("end a lock's connection", workers.onOne(MemoryWorker::loseLock)));
   }
 
   /** Two valid events of a topic are rarely parked together beside other faults. */
@@ -211,7 +222,10 @@ final class CdcSimulation {
     inSomeSeeds(70, 5, this::kill);
     inSomeSeeds(25, 3, workers.onOne(MemoryWorker::interruptNextBatch));
     inSomeSeeds(40, 3, workers.onOne(each -> each.stop("it is restarted")));
-    inSomeSeeds(40, 3, schedule.noted("end the task's connections", workers.onOne(MemoryWorker::disconnect)));
+    inSomeSeeds(
+        40,
+        3,
+        schedule.noted("end the task's connections", workers.onOne(MemoryWorker::disconnect)));
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
@@ -414,7 +428,8 @@ final class CdcSimulation {
   private void addOnlyHealthyWork() {
     actions.clear();
     actions.add(new Action(6, workers.onOne(MemoryWorker::runTaskThread)));
-    Stream.<Runnable>of(workers.onOne(MemoryWorker::transmit), workers.onOne(MemoryWorker::acknowledge))
+    Stream.<Runnable>of(
+            workers.onOne(MemoryWorker::transmit), workers.onOne(MemoryWorker::acknowledge))
         .forEach(work -> actions.add(new Action(3, work)));
     Stream.<Runnable>of(
             workers.onOne(MemoryWorker::runBackgroundThread),

@@ -45,7 +45,7 @@ final class MemoryProducer {
   private final MemoryBroker broker;
   private final Schedule schedule;
   private final Ledger ledger;
-  private final int taskNumber;
+  private int taskNumber;
   private final ChangeInspector inspector;
   private final ProducerLink link;
   private final boolean isTransactional;

@@ -34,7 +34,8 @@ final class MemoryReaderLock implements ReaderLock {
   @Override
   public boolean acquire() {
     if (state() != State.READER) {
-      state = server.readerLocks.stream().anyMatch(this::isKeptOutBy) ? State.STANDBY : State.READER;
+      state =
+          server.readerLocks.stream().anyMatch(this::isKeptOutBy) ? State.STANDBY : State.READER;
       serverStarts = server.starts();
     }
     keepAlive();

@@ -54,7 +54,8 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   }
 
   /** The server, and how a task reaches it. */
-  record Database(MemoryServer server, Supplier<MemoryStore> connect, UnaryOperator<CdcStore> wrap) {}
+  record Database(
+      MemoryServer server, Supplier<MemoryStore> connect, UnaryOperator<CdcStore> wrap) {}
 
   private record Zombie(SimulatedTask task, MemoryProducer producer, List<SteppedThread> threads) {}
 
@@ -121,7 +122,8 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
-    this.connector = first == null ? new SimulatedConnector(schedule, this::reconfigure) : first.connector;
+    this.connector =
+        first == null ? new SimulatedConnector(schedule, this::reconfigure) : first.connector;
     this.chain = first == null ? new MemoryChain(schedule.chance(70)) : first.chain;
     this.hasMetrics = schedule.chance(75);
     this.habits =

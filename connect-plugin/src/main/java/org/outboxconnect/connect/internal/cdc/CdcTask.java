@@ -15,15 +15,15 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.config.Remedies;
+import org.outboxconnect.connect.internal.cdc.hold.Parking;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
-import org.outboxconnect.connect.internal.cdc.hold.Parking;
-import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.connect.internal.cdc.reader.FastPath;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.WorkerSetup;
@@ -81,7 +81,11 @@ public final class CdcTask extends SourceTask {
     RelaySource events = new RelaySource(config);
     source = events;
     Delivery started =
-        worker.start(new WorkerSetup.Task(given, config.taskIndex(), context), events.inspector, events, feedback);
+        worker.start(
+            new WorkerSetup.Task(given, config.taskIndex(), context),
+            events.inspector,
+            events,
+            feedback);
     delivery = started;
     Parking parking = events.parking(started, progress.parking);
     TaskServices services =

@@ -111,8 +111,8 @@ final class Relay {
   }
 
   /**
-   * Opens a session, unless the task has to stand by. If that fails for a reason that may be temporary, a later call of {@link
-   * #fillGate} tries again. Any other failure is thrown.
+   * Opens a session, unless the task has to stand by. If that fails for a reason that may be
+   * temporary, a later call of {@link #fillGate} tries again. Any other failure is thrown.
    */
   void connect() {
     try {

@@ -187,7 +187,8 @@ final class Session extends StreamingSession {
     var unusedStream = withoutStream();
     if (store.slot().isInUse()) {
       state = State.RESTING;
-      var unusedIsOn = bypass.begin("another process still has it; see active_pid in pg_replication_slots");
+      var unusedIsOn =
+          bypass.begin("another process still has it; see active_pid in pg_replication_slots");
       return null;
     }
     long startLsn = store.slot().idlePosition();

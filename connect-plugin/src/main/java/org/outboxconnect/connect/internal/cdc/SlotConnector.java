@@ -44,7 +44,8 @@ public abstract class SlotConnector extends SourceConnector {
 
   /**
    * Returns the settings of the reader, and of a standby if there may be one. Under exactly-once, a
-   * standby could not fence its predecessor's producer. On one table, it would have no rows to send.
+   * standby could not fence its predecessor's producer. On one table, it would have no rows to
+   * send.
    */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {

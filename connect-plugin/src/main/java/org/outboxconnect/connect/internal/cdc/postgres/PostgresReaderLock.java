@@ -62,7 +62,9 @@ public final class PostgresReaderLock implements ReaderLock {
     try {
       CdcConnection open = connection;
       if (open == null) {
-        open = CdcConnection.open(config, session -> session.with("application_name", name("standby")));
+        open =
+            CdcConnection.open(
+                config, session -> session.with("application_name", name("standby")));
         connection = open;
         open.endIfIdle();
       }

@@ -135,9 +135,7 @@ public final class DebeziumStream implements ChangeStream {
             + config.driverProperties().getProperty("options", ""));
     // Debezium reads nothing while its queue is full, so it misses the server's requests for a
     // status, and must send one in time by itself.
-    settings.put(
-        CdcConfig.STATUS_INTERVAL,
-        Long.toString(config.statusMillis(senderTimeout)));
+    settings.put(CdcConfig.STATUS_INTERVAL, Long.toString(config.statusMillis(senderTimeout)));
     DebeziumStream stream;
     try {
       stream =

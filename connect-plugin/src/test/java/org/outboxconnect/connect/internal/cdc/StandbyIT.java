@@ -1,0 +1,96 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
+import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
+import org.outboxconnect.stack.process.Wait;
+
+/** Of two tasks, one reads, and the other takes its place. */
+@Tag("ci")
+class StandbyIT {
+
+  private static final String NAMED =
+      " FROM pg_stat_activity WHERE datname = current_database() AND application_name = '%s outbox'";
+
+  @AutoClose private CdcDatabase database;
+
+  @BeforeEach
+  void create() throws SQLException {
+    database = new CdcDatabase();
+  }
+
+  @Test
+  void should_take_over_from_the_table_when_the_reader_has_lost_its_lock() throws Exception {
+    try (DrivenCdcTask first = new DrivenCdcTask(settings(0));
+        DrivenCdcTask second = new DrivenCdcTask(settings(1))) {
+      database.write("outbox_write", 1, 2);
+      assertThat(first.await(2)).isEqualTo(range(1, 2));
+      first.pollUntil(() -> database.pending().isEmpty());
+      second.pollUntil(() -> isNamed("outbox-standby 1"));
+      assertThat(isNamed("outbox-reader 0")).isTrue();
+      assertThat(second.heartbeats).isZero();
+
+      database.run("SELECT pg_terminate_backend(pid)" + NAMED.formatted("outbox-reader 0"));
+      second.pollUntil(() -> isNamed("outbox-reader 1"));
+      first.pollUntil(() -> isNamed("outbox-standby 0"));
+      database.write("outbox_write", 3, 4);
+
+      assertThat(second.await(2)).isEqualTo(range(3, 4));
+      second.pollUntil(
+          () -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1000000"));
+      database.write("outbox_write", 5, 5);
+      assertThat(second.await(3)).isEqualTo(range(3, 5));
+      assertThat(second.events.stream().map(event -> ((CdcEvent) event).source()))
+          .containsExactly(CdcEvent.Source.TABLE, CdcEvent.Source.TABLE, CdcEvent.Source.SLOT);
+      assertThat(first.payloads).isEqualTo(range(1, 2));
+      assertThat(database.status("concat(problem, possible_gap)")).isEmpty();
+    }
+  }
+
+  @Test
+  void should_keep_only_the_other_task_out_until_a_requested_restart() throws Exception {
+    CompletableFuture<Void> restart = new CompletableFuture<>();
+    try (ReaderLock failed = lock(settings(0));
+        ReaderLock other = lock(settings(1))) {
+      assertThat(failed.acquire()).isTrue();
+      assertThat(other.acquire()).isFalse();
+
+      failed.closeAfter(restart);
+
+      assertThat(other.acquire()).isFalse();
+      for (Map<String, String> successor :
+          List.of(settings(0), database.settings("task.index", "1", "task.restart.id", "7"))) {
+        try (ReaderLock lock = lock(successor)) {
+          assertThat(lock.acquire()).isTrue();
+        }
+      }
+      restart.complete(null);
+      Wait.require("the lock", Duration.ofSeconds(30), other::acquire);
+    }
+  }
+
+  private Map<String, String> settings(int task) {
+    return database.settings("task.index", Integer.toString(task));
+  }
+
+  private static ReaderLock lock(Map<String, String> settings) {
+    return new PostgresReaderLock(new CdcConfig(settings));
+  }
+
+  private boolean isNamed(String name) throws SQLException {
+    return database.has("SELECT 1" + NAMED.formatted(name));
+  }
+}
