@@ -284,6 +284,7 @@ fi
 step 'CDC: install before the KafkaConnect exists'
 deployed shop-orders
 same_connector shop-orders
+equal tasks 2 "$(field kafkaconnector/shop-orders .spec.tasksMax)"
 equal slots shop_orders "$(sql 'SELECT slot_name FROM pg_replication_slots')"
 equal writer t "$(sql "SELECT pg_has_role('$WRITER', outbox_role('writer'), 'USAGE')")"
 PGPASSWORD=connector quietly psql -X -h 127.0.0.1 -p "$pg_port" -U shop_orders_connector -d "$DATABASE" -c SELECT
@@ -305,6 +306,7 @@ deployed shop-orders -f "$work/optional.json"
 deployed billing -f "$work/polling.json" --set serviceMonitor.enabled=true
 same_connector shop-orders --preset exactly-once --topic-pattern 'shop.${aggregate_type}' \
   --set producer.override.max.request.size=2000000 --set errors.log.enable=false --set producer.override.batch.size=
+equal 'tasks under exactly-once' 1 "$(field kafkaconnector/shop-orders .spec.tasksMax)"
 equal 'open ports' '[8083]' "$(field networkpolicy/billing-connect-rest '[.spec.ingress[].ports[].port]')"
 kubectl get kafkaconnectors -o yaml >"$work/connectors.yaml"
 quietly outboxctl config check "$work/connectors.yaml"

@@ -8,7 +8,7 @@ metadata:
     strimzi.io/cluster: outbox-connect
 spec:
   class: org.outboxconnect.connect.OutboxCdcSource
-  tasksMax: 1
+  tasksMax: 2
   # Connect does not restart a FAILED task by itself.
   autoRestart:
     enabled: true

@@ -82,8 +82,9 @@ connector:
   preset: ""
   # The topic names. Default: ${aggregate_type}.events.
   topicPattern: ""
-  # More than one task is useful only for polling.
-  tasksMax: 1
+  # The number of tasks. Default: 2 for CDC, whose second task is a standby, and 1 for exactly-once and polling.
+  # More than two tasks are useful only for polling.
+  # tasksMax: 2
   # Any other connector setting. An empty string removes the key. Credentials must be config provider references.
   # Unless you set transforms.guard.on.violation, it is park, or fail if these settings rule parking out.
   config: {}

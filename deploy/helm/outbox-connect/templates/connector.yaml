@@ -72,7 +72,7 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   class: {{ get $config "connector.class" }}
-  tasksMax: {{ int $own.tasksMax }}
+  tasksMax: {{ $own.tasksMax | default (get $config "tasks.max") | int }}
   autoRestart:
     enabled: true
   config:

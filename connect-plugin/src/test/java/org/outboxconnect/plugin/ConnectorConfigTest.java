@@ -55,6 +55,7 @@ class ConnectorConfigTest {
     Map<String, String> base = ShippedFiles.connectorConfig();
     base.remove("connector.class");
     base.remove("value.converter");
+    base.put("tasks.max", "1");
     base.put("transforms.guard.on.violation", "fail");
     base.remove("producer.override.interceptor.classes");
     base.replaceAll((key, value) -> key.endsWith(".replication.factor") ? "3" : value);

@@ -2,7 +2,7 @@
 cdc:
   name: It must be unique in the Connect cluster.
   connector.class: Reads the replication slot.
-  tasks.max: A slot can be read by only one task.
+  tasks.max: One task reads the slot, and the other is its [standby](../operations/failover.md#the-standby-task). Under exactly-once, the connector runs only one task.
   database.hostname: A config provider reference. The worker resolves it; the REST API shows the reference, never the value.
   database.port: See `database.hostname`.
   database.dbname: See `database.hostname`.
@@ -48,6 +48,7 @@ cdc:
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
 one-table:
   connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for probes and timestamps.
+  tasks.max: This connector has no standby task.
   transforms.guard.on.violation: There is no table in which to park an event. The alternative is `quarantine`.
 one-table-debezium:
   connector.class: Debezium's PostgreSQL connector. It never deletes a row, so it cannot relay a full installation.

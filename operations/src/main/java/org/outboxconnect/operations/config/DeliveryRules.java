@@ -33,6 +33,7 @@ final class DeliveryRules {
     DeliveryRules rules = new DeliveryRules(setup);
     rules.errors();
     rules.transactions();
+    rules.tasks();
     rules.parking();
     rules.valueConverter();
     rules.otherConverters();
@@ -98,6 +99,28 @@ final class DeliveryRules {
           "exactly.once.support",
           "Connect rejects it for the polling relay",
           "remove it");
+    }
+  }
+
+  private void tasks() {
+    if (setup.kind != Kind.CDC && setup.kind != Kind.ONE_TABLE) {
+      return;
+    }
+    String key = "tasks.max";
+    long tasks = setup.number(key).orElse(1L);
+    if (setup.model.supportsStandby() && tasks > 2) {
+      setup.warn(
+          "tasks-unused",
+          key,
+          "the connector runs only two tasks, a reader and its standby",
+          "set it to 2; for more throughput, see docs/operations/sharding.md");
+    } else if (!setup.model.supportsStandby() && tasks > 1) {
+      setup.warn(
+          "tasks-unused",
+          key,
+          "%s, the connector runs only one task, so no standby takes over from a failed worker"
+              .formatted(setup.isOneTable() ? "in the one-table setup" : "under exactly-once"),
+          "set it to 1");
     }
   }
 

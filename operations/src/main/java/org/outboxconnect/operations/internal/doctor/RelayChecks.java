@@ -30,7 +30,7 @@ record RelayChecks(Context context, Report report) {
 
   private static final String PUBLICATION = "publication.name";
   private static final Set<String> NOT_ABOUT_DELIVERY =
-      Set.of("secret-in-plain-text", "topic-with-one-replica");
+      Set.of("secret-in-plain-text", "tasks-unused", "topic-with-one-replica");
 
   List<Relay> run(List<Outbox> outboxes, List<Connector> all, boolean hasDatabase)
       throws Exception {

@@ -2,6 +2,7 @@ package org.outboxconnect.operations.internal.install;
 
 import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.operations.internal.render.ConnectorOptions.PASSWORD;
+import static org.outboxconnect.operations.internal.render.ConnectorOptions.TASKS;
 
 import java.sql.SQLException;
 import java.time.Duration;
@@ -348,6 +349,13 @@ final class Deployment {
       planSettings(plan, connector, result);
     }
     warnOfUnusedTopicPattern(plan, result);
+    if (!options.sets(TASKS)
+        && result.model().setting(TASKS, "").equals("2")
+        && connector.model().setting(TASKS, "").equals("1")) {
+      plan.note(
+          "Connector %s gets a standby task, and needs two more database connections. To keep one task, remove the key with --set tasks.max="
+              .formatted(connector));
+    }
     return result;
   }
 
@@ -371,6 +379,9 @@ final class Deployment {
     Rendered result = Rendered.copyOf(connector);
     result.config().putAll(changes);
     options.applySettings(result.config());
+    if (readers.confirmed().contains(connector)) {
+      options.chooseTasks(result.config());
+    }
     return result;
   }
 
@@ -378,6 +389,7 @@ final class Deployment {
   private Rendered onCdcSource(Connector connector) {
     Rendered result = withOptions(connector);
     moveToCdcSource(result, worker, options.sets("value.converter"));
+    options.chooseTasks(result.config());
     if (isMoved(connector)) {
       OneTableMove.complete(result.config(), Presets.of(Relay.CDC, List.of()), options);
     }
@@ -452,6 +464,11 @@ final class Deployment {
               : "Change %s of connector %s, which restarts it"
                   .formatted(String.join(", ", keys), connector),
           () -> update(result));
+      if (connector.ownState().equals("UNASSIGNED")) {
+        plan.warn(
+            "Connector %s is UNASSIGNED, so its tasks keep their settings until Connect gives it a worker."
+                .formatted(connector));
+      }
     }
   }
 

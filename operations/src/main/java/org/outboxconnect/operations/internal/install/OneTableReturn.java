@@ -95,6 +95,7 @@ final class OneTableReturn {
     Connector connector = connector(outbox);
     Rendered result = Rendered.copyOf(connector);
     result.config().put("connector.class", CLASS);
+    result.config().replace("tasks.max", "2", "1");
     result.config().replace(connector.model().ruleKey("on.violation"), "park", "fail");
     Worker worker = new Worker(context, Relay.CDC);
     worker.requirePlugin(CLASS);

@@ -34,6 +34,9 @@ public final class ConnectorOptions {
    */
   static final String URL = "database.url";
 
+  /** The name of the connector setting that limits the number of tasks. */
+  public static final String TASKS = "tasks.max";
+
   /** Matches the URLs of stores without SQL, for which a login is optional. */
   private static final Pattern LOGIN_IS_OPTIONAL =
       Pattern.compile("(?!mysql:|mariadb:)[\\w+]+://.*");
@@ -336,6 +339,20 @@ public final class ConnectorOptions {
   }
 
   /**
+   * Gives {@code OutboxCdcSource} two tasks if it can run a standby, and otherwise one. The method
+   * changes only the values of the presets, 1 and 2. It keeps a value that {@code --set} gives, and
+   * does not add a key that the user has removed.
+   */
+  public void chooseTasks(Map<String, String> config) {
+    ConnectorModel connector = new ConnectorModel(config);
+    if (connector.kind() == ConnectorModel.Kind.CDC
+        && !sets(TASKS)
+        && connector.setting(TASKS, "").matches("[12]")) {
+      config.put(TASKS, connector.supportsStandby() ? "2" : "1");
+    }
+  }
+
+  /**
    * Returns the connector's {@code database.*} settings for which the user has given an option,
    * such as {@code --db-host}.
    */
@@ -393,6 +410,7 @@ public final class ConnectorOptions {
       config.putAll(topicSettings(kind));
       applySettings(config);
       failWhereParkingCannotWork(config);
+      chooseTasks(config);
       connectors.add(new Rendered(shardName, config));
     }
     return connectors;

@@ -48,6 +48,17 @@ class RenderTest {
         .isEqualTo(policy);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--relay=cdc, 2",
+    "--set=tasks.max=1, 1",
+    "--set=exactly.once.support=required, 1",
+    "--one-table, 1"
+  })
+  void should_choose_a_standby_only_where_that_works(String arguments, String tasks) {
+    assertThat(render(arguments).exits(0).json().at("/config/tasks.max").asText()).isEqualTo(tasks);
+  }
+
   @Test
   void should_equal_the_packaged_Strimzi_resource() throws IOException {
     Path file = Installation.ROOT.resolve("deploy/strimzi/kafka-connector.yaml");

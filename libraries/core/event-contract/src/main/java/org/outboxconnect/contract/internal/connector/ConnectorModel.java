@@ -109,6 +109,11 @@ public record ConnectorModel(Map<String, String> settings) {
     return kind() == Kind.CDC || isOneTable() || isDebezium();
   }
 
+  /** Whether the connector runs a second task as a standby if {@code tasks.max} allows that. */
+  public boolean supportsStandby() {
+    return kind() == Kind.CDC && !setting("exactly.once.support", "").equalsIgnoreCase("required");
+  }
+
   /**
    * Whether the connector belongs to Outbox Connect, or is Debezium's connector with an SMT of
    * Outbox Connect.
