@@ -380,6 +380,14 @@ groups:
           summary: 'Delivery has stopped: {{ with $labels.connector }}connector {{ . }}{{ else }}the connector of slot {{ $labels.slot }}{{ end }} on {{ $labels.server }} has failed'
           description: 'Events wait until the connector is restarted. Kafka Connect does not restart failed tasks.'
           runbook_url: docs/runbooks/OutboxTaskFailed.md
+      - alert: OutboxTaskFailed
+        expr: subject:outbox_finding_severity:held{finding="task_failed"} == 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Delivery has no standby: {{ with $labels.connector }}connector {{ . }}{{ else }}the connector of slot {{ $labels.slot }}{{ end }} on {{ $labels.server }} has partly failed'
+          description: 'One task still reads. Events wait if that task stops too. Kafka Connect does not restart failed tasks.'
+          runbook_url: docs/runbooks/OutboxTaskFailed.md
       - alert: OutboxConnectorStopped
         expr: subject:outbox_finding_severity:held{finding="connector_stopped"} >= 2
         for: 2m

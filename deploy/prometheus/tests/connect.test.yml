@@ -20,6 +20,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="OutboxTaskFailed",severity="critical"}', value: 1}
       - {eval_time: 22m, expr: *firing, exp_samples: []}
+  - name: a failed task only warns while the other task reads, and an unassigned one is silent
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_finding_severity{server="main",finding="task_failed",connector="outbox"}', values: 2+0x4 stale}
+      - {series: 'outbox_connector_state{connect_cluster="main",connector="outbox",outbox_connector_state="running"}', values: 1+0x30}
+      - {series: 'outbox_connector_task_state{connect_cluster="main",connector="outbox",task="0",outbox_connector_task_state="running"}', values: 0+0x30}
+      - {series: 'outbox_connector_task_state{connect_cluster="main",connector="outbox",task="1",outbox_connector_task_state="running"}', values: 1+0x30}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxTaskFailed",severity="warning"}', value: 1}
+      - {eval_time: 25m, expr: *firing, exp_samples: []}
   - name: a failed task stays failed while Kafka Connect does not answer
     interval: 1m
     input_series:

@@ -4,7 +4,7 @@
 @param ConnectorStatus connector
 @param Overview page
 !{ConnectSample sample = connector.sample().value().orElse(null);}
-!{Level state = sample == null ? Level.UNKNOWN : sample.hasFailed() ? Level.CRITICAL : !sample.isSaidToRun() ? Level.INFO : sample.tasks().stream().anyMatch(ConnectSample.Task::isOrphaned) ? Level.UNKNOWN : Level.OK;}
+!{Level state = Level.ofConnector(sample);}
 !{Level level = state.atLeast(Level.of(page.worst(new Subject(connector.server(), Subject.Type.CONNECTOR, "", connector.connector())::equals)));}
 <article class="card connector ${level.css()}">
   @template.header(connector.connector(), level, state = sample == null ? "" : sample.hasFailed() ? "failed" : sample.state().toLowerCase(Locale.ROOT))
@@ -15,7 +15,7 @@
     @template.figure("Slot", value = connector.slot() == null ? "none or unknown" : connector.slot())
     @if(sample != null)
       @for(ConnectSample.Task task : sample.tasks())
-        @template.figure("Task " + task.id(), value = task.state() + " on " + task.worker())
+        @template.figure("Task " + task.id(), value = task.state() + " on " + task.worker() + (task.role() == null ? "" : " (" + task.role().label() + ")"))
       @endfor
       @template.figure("Tasks", value = sample.tasks().isEmpty() ? "none" : null)
     @endif

@@ -64,7 +64,8 @@ final class Stretch {
         around.statistics(),
         map(around.archiver(), this::archiver),
         around.walDirectory(),
-        around.lacksStandbys());
+        around.lacksStandbys(),
+        around.taskConnections());
   }
 
   private static <T> Reading<T> map(Reading<T> reading, UnaryOperator<T> change) {

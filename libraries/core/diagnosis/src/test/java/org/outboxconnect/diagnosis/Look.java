@@ -72,6 +72,7 @@ public final class Look {
   public WaitingRows waiting = WaitingRows.NONE;
   public Publication publication = new Publication("outbox", true, true, true, null, GapNotes.NONE);
   public ConnectSample connector;
+  public List<String> taskConnections = List.of();
   public RelayStatus relay;
   public Duration checkpointAge = Duration.ofMinutes(1);
   public Archiver archiver;
@@ -143,14 +144,15 @@ public final class Look {
 
   public ServerSample sample() {
     return new ServerSample(
-        now,
-        new ServerSample.Postgres(
-            180004, new ServerPosition(standby, new Lsn(head), new Lsn(head))),
-        present ? List.of(slot()) : List.of(),
-        surroundings(),
-        List.of(outbox()),
-        connector == null ? Map.of() : Map.of(SLOT, connector),
-        Discovery.NONE);
+            now,
+            new ServerSample.Postgres(
+                180004, new ServerPosition(standby, new Lsn(head), new Lsn(head))),
+            present ? List.of(slot()) : List.of(),
+            surroundings(),
+            List.of(outbox()),
+            Map.of(),
+            Discovery.NONE)
+        .withConnectors(connector == null ? Map.of() : Map.of(SLOT, connector));
   }
 
   public SlotSample slot() {
@@ -198,7 +200,8 @@ public final class Look {
         walDirectoryBytes == null
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "pg_monitor")
             : Reading.known(new WalDirectory(1, walDirectoryBytes)),
-        Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
+        Reading.known(taskConnections));
   }
 
   private Reading<OpenTransactions> writers() {

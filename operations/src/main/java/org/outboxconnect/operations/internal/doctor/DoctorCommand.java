@@ -112,6 +112,12 @@ public final class DoctorCommand extends Subcommand {
             context.hasKafka(),
             "--bootstrap-server",
             () -> new TopicChecks(context, report).run(relays, topics));
+    WorkerChecks workers = new WorkerChecks(context, report);
+    for (Relay relay : relays) {
+      report.attempt(
+          "The workers of " + Relay.subject(relay.connector()),
+          () -> workers.placement(relay.connector(), connectors, kafka));
+    }
     if (inbox != null) {
       report.attempt("The schema version", () -> StoreChecks.versions(context.store(), report));
       report.attempt("The inbox", () -> inbox.run(context, report, kafka));
@@ -135,7 +141,9 @@ public final class DoctorCommand extends Subcommand {
     if (relays.isEmpty()) {
       report.unchecked("The relay's settings and instances", "no connector is known.");
     } else if (kafka) {
-      report.attempt("The number of workers", () -> checks.workers(relays.get(0).connector()));
+      report.attempt(
+          "The number of workers",
+          () -> new WorkerChecks(context, report).count(relays.get(0).connector()));
     }
     checks.listInvisible();
   }

@@ -4,9 +4,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.GroupListing;
-import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -138,44 +135,6 @@ record ProductionChecks(Context context, Report report) {
               "check the brokers that kafka-topics.sh --describe lists in Replicas but not in Isr"));
     }
     return Optional.empty();
-  }
-
-  /**
-   * Warns if the Connect cluster has only one worker. Connect's REST API does not list the workers,
-   * so this method counts the members of the Kafka group that the workers form. To find that group,
-   * it looks for a member with the default client ID of the worker that runs the given connector.
-   */
-  void workers(Connector connector) throws ExecutionException, InterruptedException {
-    String client = "connect-" + connector.worker();
-    Admin admin = context.kafka().admin();
-    List<String> groups =
-        admin.listGroups().valid().get().stream()
-            .filter(group -> group.protocol().equals("connect"))
-            .map(GroupListing::groupId)
-            .toList();
-    for (var answer : admin.describeClassicGroups(groups).describedGroups().values()) {
-      List<String> members;
-      try {
-        members = answer.get().members().stream().map(MemberDescription::clientId).toList();
-      } catch (ExecutionException hidden) {
-        // Skip a group that cannot be described. If it is the group of this Connect cluster, the
-        // end of this method reports the number of workers as unchecked.
-        continue;
-      }
-      if (members.equals(List.of(client))) {
-        report.warn(
-            "one-worker",
-            "Kafka Connect",
-            "The cluster has one worker",
-            "Delivery stops while it is down",
-            step(3));
-      }
-      if (members.contains(client)) {
-        return;
-      }
-    }
-    report.unchecked(
-        "The number of workers", "it needs Describe on their group, and their default client.id.");
   }
 
   void listInvisible() {

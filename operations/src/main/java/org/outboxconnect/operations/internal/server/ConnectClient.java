@@ -96,10 +96,17 @@ public final class ConnectClient {
     return Connector.listed(tree(get(Connector.LISTING, QUICK_TIMEOUT)));
   }
 
-  /** Returns the current status of a connector, without its settings. */
+  /**
+   * Returns the current status of a connector. The result has the settings only if its state
+   * depends on them, because the running task may be the standby of an unassigned one.
+   */
   Connector status(String name) {
-    return Connector.of(
-        name, Answer.EMPTY, tree(send("GET", ConnectorModel.path(name) + "/status", null).body()));
+    String path = ConnectorModel.path(name);
+    Answer status = tree(send("GET", path + "/status", null).body());
+    Connector found = Connector.of(name, Answer.EMPTY, status);
+    return found.state().equals("UNASSIGNED") && found.hasRunningTask()
+        ? Connector.of(name, tree(send("GET", path + "/config", null).body()), status)
+        : found;
   }
 
   private static Answer tree(JsonNode body) {

@@ -34,7 +34,7 @@ public record Control(Context context, Duration timeout) {
     return true;
   }
 
-  /** The current status of a connector, without its settings. */
+  /** The current status of a connector, usually without its settings. */
   public Connector status(String name) {
     return context.connect().status(name);
   }
@@ -55,6 +55,12 @@ public record Control(Context context, Duration timeout) {
 
   /** Stops a connector and waits until its tasks have ended. */
   public void stop(String name) throws Exception {
+    if (!await(() -> !deliversUnassigned(status(name)))) {
+      throw CommandException.refused(
+          "Connector [%s] was not stopped, because it is UNASSIGNED and could not be resumed. One of its tasks still runs"
+              .formatted(name),
+          "start any worker that is down, or wait for scheduled.rebalance.max.delay.ms, and repeat this command");
+    }
     context.connect().call("PUT", ConnectorModel.path(name) + "/stop", null);
     await(() -> isStopped(name));
     requireStopped(name);
@@ -71,6 +77,11 @@ public record Control(Context context, Duration timeout) {
           "Connector [%s] does not stay stopped".formatted(name),
           "the Strimzi operator undoes a stop through the REST API: set spec.state: stopped in the KafkaConnector, run this command again, and then set spec.state: running");
     }
+  }
+
+  /** Whether a task runs, but no worker runs the connector, which alone can create new tasks. */
+  private static boolean deliversUnassigned(Connector connector) {
+    return connector.ownState().equals("UNASSIGNED") && connector.state().equals("RUNNING");
   }
 
   private boolean isStopped(String name) {

@@ -79,20 +79,34 @@ record StatusTables(Context context, Cluster cluster, ServerSample server) {
         outbox.name(), "one_table", connectors, List.of(), null, stayed, 0, 0, null, null);
   }
 
-  private static OutboxRow row(RelayStatus status, List<String> connectors) {
+  private OutboxRow row(RelayStatus status, List<String> connectors) {
     RelayStatus.Pending pending = status.pending();
     Duration delay = status.relayDelay();
     return new OutboxRow(
         status.table(),
         status.relay(),
         connectors,
-        status.instanceNames(),
+        instances(status),
         delay == null ? null : delay.truncatedTo(ChronoUnit.MILLIS),
         pending.rows(),
         status.parked().count(),
         status.quarantined(),
         status.problemCode(),
         pending.tableBytes());
+  }
+
+  /** Names the polling instances, or the tasks of a CDC connector that has a standby. */
+  private List<String> instances(RelayStatus status) {
+    List<String> names = new ArrayList<>(status.instanceNames());
+    for (String slot : status.slots()) {
+      if (server.outboxOf(slot).isPresent()) {
+        String prefix = status.slots().size() > 1 ? slot + " task " : "task ";
+        server
+            .taskRoles(slot)
+            .forEach((task, role) -> names.add(prefix + task + " (" + role.label() + ")"));
+      }
+    }
+    return names;
   }
 
   private ConsumerRow row(DeadLetters rows) {

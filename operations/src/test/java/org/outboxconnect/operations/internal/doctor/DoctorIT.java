@@ -33,7 +33,8 @@ class DoctorIT {
 
   @Test
   void should_be_silent_on_a_good_cdc_setup_and_name_a_broken_publication() throws Exception {
-    install("--set=heartbeat.interval.ms=500");
+    // With one worker, a standby task would add advice.
+    install("--set=heartbeat.interval.ms=500", "--set=tasks.max=1");
     shop.append(1, 3, 1);
     shop.records(shop.topic(), 3);
     consume(shop.topic());
@@ -278,10 +279,10 @@ class DoctorIT {
     ctl.run("doctor", "--ignore", "slot-inactive").exits(0);
   }
 
-  private void install(String option) {
-    shop.ctl()
-        .run("install", "--yes", "--schema=public", "--inbox", "--name", shop.name(), option)
-        .exits(0);
+  private void install(String... options) {
+    Stream<String> command =
+        Stream.of("install", "--yes", "--schema=public", "--inbox", "--name", shop.name());
+    shop.ctl().run(Stream.concat(command, Stream.of(options)).toArray(String[]::new)).exits(0);
   }
 
   private NewTopic topic(String type, int partitions, Map<String, String> settings) {

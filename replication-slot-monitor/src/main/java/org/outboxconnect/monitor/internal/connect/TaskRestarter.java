@@ -44,7 +44,8 @@ final class TaskRestarter {
 
   /**
    * Returns how many restarts of this connector's tasks Kafka Connect has accepted since the
-   * monitor started.
+   * monitor started. Tasks that are restarted in the same poll count once, because a reader and its
+   * standby usually fail for the same reason.
    */
   long restarts(String connector) {
     return restarts.getOrDefault(connector, 0L);
@@ -65,7 +66,13 @@ final class TaskRestarter {
       return;
     }
     objections.remove(sample.connector());
-    sample.tasks().forEach(task -> consider(new TaskId(sample.connector(), task.id()), task, now));
+    boolean restarted = false;
+    for (Task task : sample.tasks()) {
+      restarted |= restartIfDue(new TaskId(sample.connector(), task.id()), task, now);
+    }
+    if (restarted) {
+      restarts.merge(sample.connector(), 1L, Long::sum);
+    }
   }
 
   private void refuse(String connector, String objection) {
@@ -78,10 +85,13 @@ final class TaskRestarter {
     }
   }
 
-  private void consider(TaskId id, Task task, Instant now) {
+  /** Returns whether Kafka Connect has accepted a restart of the task. */
+  private boolean restartIfDue(TaskId id, Task task, Instant now) {
     RestartPlan plan = plans.computeIfAbsent(id, first -> new RestartPlan(policy));
     switch (plan.next(task.state(), now)) {
-      case RESTART -> restart(id, plan, now);
+      case RESTART -> {
+        return restart(id, plan, now);
+      }
       case GIVE_UP ->
           LOG.log(
               Level.WARNING,
@@ -91,9 +101,10 @@ final class TaskRestarter {
               plan.attempts());
       case WAIT -> {} // The task is running, or no restart is due yet.
     }
+    return false;
   }
 
-  private void restart(TaskId id, RestartPlan plan, Instant now) {
+  private boolean restart(TaskId id, RestartPlan plan, Instant now) {
     String path = ConnectorModel.path(id.connector()) + "/tasks/" + id.task() + "/restart";
     Reading<byte[]> answer = rest.post(path, TimeLeft.of(ConnectorProbe.TIMEOUT));
     if (answer instanceof Reading.Unknown<byte[]> refused) {
@@ -103,10 +114,9 @@ final class TaskRestarter {
           id.task(),
           id.connector(),
           refused.detail());
-      return;
+      return false;
     }
     plan.restarted(now);
-    restarts.merge(id.connector(), 1L, Long::sum);
     LOG.log(
         Level.INFO,
         "Restarted failed task {0} of connector [{1}], attempt {2} of {3}",
@@ -114,5 +124,6 @@ final class TaskRestarter {
         id.connector(),
         plan.attempts(),
         policy.attempts());
+    return true;
   }
 }

@@ -34,6 +34,7 @@ record ConnectJson(Fields fields) {
                 fields
                     .count("task", (long) task.id())
                     .text("state", task.state())
+                    .label("role", task.role())
                     .text("worker", task.worker()));
   }
 

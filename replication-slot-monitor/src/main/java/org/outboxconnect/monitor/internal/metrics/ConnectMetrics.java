@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.TaskRole;
 import org.outboxconnect.diagnosis.internal.status.ConnectorStatus;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 
@@ -39,7 +41,7 @@ final class ConnectMetrics {
                       .orElse(UNKNOWN))
           .lastingCounter(
               "outbox_connector_task_restarts_total",
-              "Task restarts that the monitor has requested",
+              "Task restarts that the monitor has requested. Tasks that it restarts together count once",
               ConnectorStatus::restarts);
 
   static final Group<Task> TASKS =
@@ -55,7 +57,12 @@ final class ConnectMetrics {
               "outbox_connector_task_state",
               "State of a task in Kafka Connect; absent while Connect does not respond",
               TASK_STATES,
-              task -> state(task.task().state(), TASK_STATES));
+              task -> state(task.task().state(), TASK_STATES))
+          .gauge(
+              "outbox_connector_task_reading",
+              null,
+              "1 for the CDC task that reads, and 0 for its standby; absent if the connector has no standby, or the task is not connected",
+              task -> reading(task.task().role()));
 
   /** A task of a connector. */
   record Task(ConnectorStatus connector, ConnectSample.Task task) {
@@ -74,6 +81,10 @@ final class ConnectMetrics {
   }
 
   private ConnectMetrics() {}
+
+  private static @Nullable Number reading(@Nullable TaskRole role) {
+    return role == null ? null : Numbers.flag(role == TaskRole.READER);
+  }
 
   /**
    * Converts a state that Connect reports to a label value. A state that is not in the list, such

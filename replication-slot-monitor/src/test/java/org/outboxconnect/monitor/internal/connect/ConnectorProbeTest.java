@@ -182,6 +182,21 @@ class ConnectorProbeTest {
   }
 
   @Test
+  void should_count_one_restart_when_two_tasks_fail_together() {
+    worker.answer("/connectors/outbox/tasks/0/restart", 204, "");
+    worker.answer("/connectors/outbox/tasks/1/restart", 204, "");
+    TaskRestarter restarter =
+        new TaskRestarter(new Restart(3, Duration.ZERO, Duration.ofHours(1)), rest());
+    List<Task> failed = List.of(new Task(0, "FAILED", "a"), new Task(1, "FAILED", "b"));
+
+    restarter.consider(
+        ConnectSamples.of("outbox", "RUNNING", failed, null), Optional.empty(), Instant.EPOCH);
+
+    assertThat(worker.requests()).hasSize(2);
+    assertThat(restarter.restarts("outbox")).isEqualTo(1);
+  }
+
+  @Test
   void should_not_count_a_restart_that_connect_refuses_and_try_again() {
     worker.answer("/connectors/outbox/tasks/0/restart", 409, "{}");
     TaskRestarter restarter =

@@ -121,6 +121,12 @@ class StatusJsonTest {
   }
 
   @Test
+  void should_name_the_role_of_each_task() throws IOException {
+    assertThat(json(Statuses.withStandbyTask()).at("/connectors/0/found").findValuesAsText("role"))
+        .containsExactly("standby", "reader");
+  }
+
+  @Test
   void should_keep_hostile_text_as_text() throws IOException {
     JsonNode status = json(Statuses.hostile());
 

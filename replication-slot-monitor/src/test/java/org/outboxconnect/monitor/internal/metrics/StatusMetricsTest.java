@@ -197,6 +197,15 @@ class StatusMetricsTest {
   }
 
   @Test
+  void should_show_which_task_reads() {
+    String series = "outbox_connector_task_reading{connect_cluster=events,connector=outbox,task=";
+
+    assertThat(Scrapes.of(Statuses.withStandbyTask()))
+        .containsEntry(series + "0}", "0.0")
+        .containsEntry(series + "1}", "1.0");
+  }
+
+  @Test
   void should_call_a_state_unknown_when_connect_has_a_word_that_we_dont_know() {
     MonitorStatus status =
         Statuses.with(

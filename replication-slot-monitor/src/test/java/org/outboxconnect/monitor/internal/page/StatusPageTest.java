@@ -44,6 +44,13 @@ class StatusPageTest {
         .doesNotContain("Findings</h2>");
   }
 
+  @Test
+  void should_show_which_task_reads() {
+    assertThat(new Overview(Statuses.withStandbyTask()).render())
+        .contains("card connector ok")
+        .containsSubsequence("Task 0", "(standby)", "Task 1", "(reader)");
+  }
+
   static Stream<Arguments> unknown() {
     return Stream.of(
         arguments(Scenes.unknown(), "outbox_heartbeat"),

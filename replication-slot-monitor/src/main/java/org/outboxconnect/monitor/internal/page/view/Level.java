@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.Words;
 
@@ -46,6 +47,20 @@ enum Level {
   static Level of(Diagnosis diagnosis) {
     Level level = valueOf(diagnosis.severity().name());
     return diagnosis.kind().isUnknown() && level != CRITICAL ? UNKNOWN : level;
+  }
+
+  /** The level of a connector's state; {@code connector} is null if that state is unknown. */
+  static Level ofConnector(@Nullable ConnectSample connector) {
+    if (connector == null) {
+      return UNKNOWN;
+    } else if (connector.reader().isPresent()) {
+      return connector.hasFailed() ? WARNING : OK;
+    } else if (connector.hasFailed()) {
+      return CRITICAL;
+    } else if (!connector.isSaidToRun()) {
+      return INFO;
+    }
+    return connector.tasks().stream().anyMatch(ConnectSample.Task::isOrphaned) ? UNKNOWN : OK;
   }
 
   static <T> Comparator<T> urgentFirst(Function<T, Level> level) {

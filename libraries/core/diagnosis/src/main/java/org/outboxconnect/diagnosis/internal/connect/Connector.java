@@ -149,14 +149,32 @@ public record Connector(String name, ConnectorModel model, Answer status) {
         .toList();
   }
 
+  /** Whether the connector has two tasks, of which one reads and the other is its standby. */
+  public boolean hasStandby() {
+    return model.supportsStandby() && tasks().size() > 1;
+  }
+
+  /** Whether Connect reports at least one task as running. */
+  public boolean hasRunningTask() {
+    return tasks().stream().anyMatch(task -> task.state().equals(RUNNING));
+  }
+
   /**
    * Returns RUNNING if the connector and all its tasks run, and FAILED if any of them has failed.
    * Otherwise the result is the first state that is not RUNNING, beginning with the connector's
    * own. A running connector without tasks counts as UNASSIGNED.
+   *
+   * <p>One task of {@code OutboxCdcSource} is enough to deliver. If it runs while the connector or
+   * the other task is UNASSIGNED, the result is therefore RUNNING.
    */
   public String state() {
     List<String> states =
         Stream.concat(Stream.of(ownState()), tasks().stream().map(Task::state)).toList();
+    if (hasStandby()
+        && hasRunningTask()
+        && states.stream().allMatch(state -> state.equals(RUNNING) || state.equals(UNASSIGNED))) {
+      return RUNNING;
+    }
     String running = states.size() > 1 ? RUNNING : UNASSIGNED;
     return states.contains(FAILED)
         ? FAILED

@@ -213,7 +213,8 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::statistics),
             current.ask(ServerProbes::archiver),
             walDirectory.reading(current, now),
-            current.ask(ServerProbes::lacksStandbys));
+            current.ask(ServerProbes::lacksStandbys),
+            current.ask(ServerProbes::taskConnections));
     boolean standby = found.position().standby();
     Discovery registered = registry.read(current, standby);
     stayed.reset();

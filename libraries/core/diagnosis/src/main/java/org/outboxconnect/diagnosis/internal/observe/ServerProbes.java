@@ -90,6 +90,13 @@ final class ServerProbes {
             row -> row.flag("waits"));
   }
 
+  /** Reads the names of the connections that show a CDC task's role. Every role can see them. */
+  static List<String> taskConnections(Session session) throws SQLException {
+    return session.list(
+        "SELECT application_name FROM pg_catalog.pg_stat_activity WHERE application_name ~ '^outbox-(reader|standby) '",
+        row -> row.text("application_name"));
+  }
+
   static Duration checkpoint(Session session) throws SQLException {
     return session.one(
         "SELECT extract(epoch FROM clock_timestamp() - checkpoint_time) AS age FROM pg_catalog.pg_control_checkpoint()",

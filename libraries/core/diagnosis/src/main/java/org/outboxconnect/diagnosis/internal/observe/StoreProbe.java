@@ -55,7 +55,7 @@ final class StoreProbe implements AutoCloseable {
       Surroundings around =
           new Surroundings(
               absent(), absent(), absent(), absent(), absent(), absent(), absent(), absent(),
-              absent());
+              absent(), absent());
       return Reading.known(
           new ServerSample(now, null, List.of(), around, outboxes, Map.of(), discovery));
     } catch (StoreAdminException | UncheckedIOException failure) {

@@ -32,22 +32,38 @@ public final class ConnectorRules {
 
   private ConnectorRules() {}
 
-  /** Describes a connector that has failed, or that has a failed task. */
+  /**
+   * Describes a connector that has failed, or that has a failed task. That is only a warning while
+   * the other task reads.
+   */
   public static Diagnosis failure(ConnectSample connector) {
     Commands commands = Commands.UNKNOWN.of(connector);
     return Diagnosis.of(
-        Condition.TASK_FAILED,
-        NOT_PUBLISHED + ": " + reasonOfFailure(connector),
-        commands.request("Read the task's trace", "GET", "/status"),
-        text("Fix the cause; a guard violation names the event and the rule"),
-        commands.restart("Restart the connector and its tasks"));
+            Condition.TASK_FAILED,
+            impactOfFailure(connector) + ": " + reasonOfFailure(connector),
+            commands.request("Read the task's trace", "GET", "/status"),
+            text("Fix the cause; a guard violation names the event and the rule"),
+            commands.restart("Restart the connector and its tasks"))
+        .at(connector.reader().isPresent() ? Severity.WARNING : Severity.CRITICAL);
+  }
+
+  private static String impactOfFailure(ConnectSample connector) {
+    return connector
+        .reader()
+        .map(task -> "Task " + task.id() + " still reads, but may not be replaced if it stops")
+        .orElse(NOT_PUBLISHED);
   }
 
   private static String reasonOfFailure(ConnectSample connector) {
     String failure = connector.failure();
-    return "connector [%s] has failed%s"
+    boolean isStandby =
+        connector.reader().isPresent()
+            && connector.tasks().stream().anyMatch(ConnectSample.Task::isFailed);
+    return "%sconnector [%s] has failed%s"
         .formatted(
-            connector.connector(), failure == null ? "" : ": " + failure.replaceFirst("\\.$", ""));
+            isStandby ? "the other task of " : "",
+            connector.connector(),
+            failure == null ? "" : ": " + failure.replaceFirst("\\.$", ""));
   }
 
   /**
@@ -110,7 +126,10 @@ public final class ConnectorRules {
         .or(() -> unassigned(sample));
   }
 
-  /** Diagnoses a connector that no worker runs. Its tasks may still be running. */
+  /**
+   * Diagnoses a connector that no worker runs, unless one of its tasks is known to read. Otherwise
+   * its tasks may or may not be running.
+   */
   private static Optional<Diagnosis> unassigned(ConnectSample connector) {
     return Diagnosis.of(
             Condition.CONNECTOR_STOPPED,
@@ -119,7 +138,7 @@ public final class ConnectorRules {
             text(
                 "Start any worker that is down. Otherwise Connect reassigns the connector after scheduled.rebalance.max.delay.ms, five minutes by default"),
             Commands.UNKNOWN.of(connector).restart("If it stays unassigned, restart it"))
-        .when(connector.state().equals("UNASSIGNED"));
+        .when(connector.state().equals("UNASSIGNED") && connector.reader().isEmpty());
   }
 
   static Optional<Judgement> failed(Situation now) {
@@ -127,11 +146,11 @@ public final class ConnectorRules {
         .filter(ConnectSample::hasFailed)
         .flatMap(connector -> {
           Diagnosis failure = failure(connector);
-          return now.draft(failure.kind())
+          return now.draft(failure.kind(), failure.severity())
               .count(
                   "failed_tasks",
                   connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
-              .because(NOT_PUBLISHED, reasonOfFailure(connector))
+              .because(impactOfFailure(connector), reasonOfFailure(connector))
               .doing(failure.advice());
         });
   }

@@ -160,7 +160,7 @@ final class StallRules {
         .formatted(
             connector.connector(),
             connector.tasks().stream()
-                .filter(ConnectSample.Task::isOrphaned)
+                .filter(task -> task.isOrphaned() && connector.reader().isEmpty())
                 .findFirst()
                 .map(task -> "its worker [%s] does not respond".formatted(task.worker()))
                 .orElse("its task hangs, is taking a snapshot, or reads another server"));
@@ -244,7 +244,7 @@ final class StallRules {
         .doing(
             "Check the worker's log for the error that repeats",
             "Check whether two connectors have the same slot.name",
-            "If a large transaction exceeds wal_sender_timeout, raise that for the connector's role, such as to 10 minutes");
+            "If a large transaction exceeds wal_sender_timeout, raise that for the connector's role, such as to 10 minutes. A standby task limits it to 10 seconds, so also set tasks.max=1");
   }
 
   /**

@@ -1,6 +1,8 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
@@ -62,8 +64,15 @@ public record ConnectSample(
    * @param id its number
    * @param state for example {@code FAILED}
    * @param worker where it runs
+   * @param role its role, as the database shows it; null if the connector has no standby, the task
+   *     is not connected, or the database was not asked
    */
-  public record Task(int id, String state, String worker) {
+  public record Task(int id, String state, String worker, @Nullable TaskRole role) {
+
+    /** Creates a task as Kafka Connect reports it, which is without a role. */
+    public Task(int id, String state, String worker) {
+      this(id, state, worker, null);
+    }
 
     /** Whether the task has failed. */
     public boolean isFailed() {
@@ -90,9 +99,34 @@ public record ConnectSample(
     return capture != null && capture.startsAtSlot();
   }
 
-  /** Whether Connect reports the connector and all its tasks as running, correctly or not. */
+  /**
+   * The running task that holds the reader's lock; empty if there is none, or if the connector has
+   * no standby. That task delivers whatever the state of the other task is.
+   */
+  public Optional<Task> reader() {
+    return tasks.stream()
+        .filter(task -> task.role() == TaskRole.READER && task.isSaidToRun())
+        .findFirst();
+  }
+
+  /**
+   * Whether Connect reports the tasks that delivery needs as running, correctly or not. That is
+   * either the {@link #reader}, or the connector and all its tasks.
+   */
   public boolean isSaidToRun() {
-    return state.equals(RUNNING) && !tasks.isEmpty() && tasks.stream().allMatch(Task::isSaidToRun);
+    return reader().isPresent()
+        || (state.equals(RUNNING)
+            && !tasks.isEmpty()
+            && tasks.stream().allMatch(Task::isSaidToRun));
+  }
+
+  /** Returns a copy whose tasks have the given roles, by their numbers. */
+  public ConnectSample withRoles(Map<Integer, TaskRole> roles) {
+    List<Task> all =
+        tasks.stream()
+            .map(task -> new Task(task.id(), task.state(), task.worker(), roles.get(task.id())))
+            .toList();
+    return new ConnectSample(connector, state, all, committed, rivals, capture, url, failure, gap);
   }
 
   /** Returns a copy with the given offset, or without one if that is null. */

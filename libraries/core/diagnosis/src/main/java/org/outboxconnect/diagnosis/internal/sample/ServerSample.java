@@ -3,9 +3,12 @@ package org.outboxconnect.diagnosis.internal.sample;
 import static java.util.Objects.requireNonNull;
 
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.standby.StandbyCopy;
@@ -152,9 +155,40 @@ public record ServerSample(
     return new ServerSample(takenAt, postgres, slots, around, all, connectors, discovery);
   }
 
-  /** A copy with the connectors' state from Kafka Connect. */
+  /** A copy with the connectors' state from Kafka Connect, and the roles of their tasks. */
   public ServerSample withConnectors(Map<String, ConnectSample> found) {
-    return new ServerSample(takenAt, postgres, slots, around, outboxes, found, discovery);
+    Map<String, ConnectSample> all = new HashMap<>(found);
+    all.replaceAll((slot, connector) -> connector.withRoles(taskRoles(slot)));
+    return new ServerSample(takenAt, postgres, slots, around, outboxes, all, discovery);
+  }
+
+  /**
+   * Returns the role of each connected task of a slot's connector, in the order of their numbers.
+   * The result is empty for a connector with one task. It is also empty if a connection could
+   * belong to another slot, because PostgreSQL has cut its name.
+   */
+  public Map<Integer, TaskRole> taskRoles(String slot) {
+    String shortest = TaskRole.STANDBY.connectionName(0, slot);
+    boolean isAmbiguous =
+        Stream.concat(
+                slots.stream().map(SlotSample::name),
+                outboxes.stream().flatMap(outbox -> outbox.slots().stream()))
+            .filter(other -> !other.equals(slot))
+            .anyMatch(other -> TaskRole.STANDBY.connectionName(0, other).equals(shortest));
+    if (isAmbiguous) {
+      return Map.of();
+    }
+    List<String> names = around.taskConnections().value().orElse(List.of());
+    Map<Integer, TaskRole> roles = new TreeMap<>();
+    for (int task = 0; task < 2; task++) {
+      // The reader comes first, because a frozen worker can still have the task's old connection.
+      if (names.contains(TaskRole.READER.connectionName(task, slot))) {
+        roles.put(task, TaskRole.READER);
+      } else if (names.contains(TaskRole.STANDBY.connectionName(task, slot))) {
+        roles.put(task, TaskRole.STANDBY);
+      }
+    }
+    return Collections.unmodifiableMap(roles);
   }
 
   /**

@@ -1,6 +1,7 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -17,6 +18,7 @@ import java.util.Map;
  * @param walDirectory the size of the server's WAL
  * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm
  *     them
+ * @param taskConnections the names of the connections that show a {@link TaskRole}
  */
 public record Surroundings(
     Reading<ServerIdentity> identity,
@@ -27,7 +29,8 @@ public record Surroundings(
     Reading<Map<String, SlotStatistics>> statistics,
     Reading<Archiver> archiver,
     Reading<WalDirectory> walDirectory,
-    Reading<Boolean> lacksStandbys) {
+    Reading<Boolean> lacksStandbys,
+    Reading<List<String>> taskConnections) {
 
   /** The server's settings; empty settings if they could not be read. */
   public Settings knownSettings() {

@@ -1,8 +1,10 @@
 package org.outboxconnect.diagnosis.internal.status;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.TaskRole;
 
 /**
  * What Kafka Connect said about one connector.
@@ -32,4 +34,9 @@ public record ConnectorStatus(
    * ConnectorStatus} to report the problem, and uses this placeholder as the connector's name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
+
+  ConnectorStatus withRoles(Map<Integer, TaskRole> roles) {
+    Reading<ConnectSample> found = sample.map(known -> known.withRoles(roles));
+    return new ConnectorStatus(cluster, connector, server, slot, found, restarts, absentAt);
+  }
 }

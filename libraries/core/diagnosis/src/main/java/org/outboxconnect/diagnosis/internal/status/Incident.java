@@ -80,10 +80,13 @@ public record Incident(Finding cause, List<Finding> effects) {
 
   /**
    * Whether a finding is about the order of the table, or about a broken slot or publication that
-   * the connector does not need, because it can deliver from the table. Such a finding never
-   * explains why delivery has stopped.
+   * the connector does not need, because it can deliver from the table, or about a failed task
+   * whose standby reads. Such a finding never explains why delivery has stopped.
    */
   private static boolean isBypassed(Finding finding) {
+    if (finding.kind() == Condition.TASK_FAILED) {
+      return finding.severity() != Severity.CRITICAL;
+    }
     SlotStatus slot = finding.slot();
     if (slot != null) {
       return finding.kind().isBrokenSlot()

@@ -3,7 +3,10 @@ package org.outboxconnect.diagnosis.internal.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.sample.TaskRole;
 
 /**
  * A snapshot of the monitor's status. Immutable.
@@ -24,11 +27,27 @@ public record MonitorStatus(
     List<CanaryStatus> canaries,
     Thresholds thresholds) {
 
-  /** Copies the lists. */
+  /** Copies the lists, and gives each task the role that its server has recently shown. */
   public MonitorStatus {
     servers = List.copyOf(servers);
-    connectors = List.copyOf(connectors);
+    List<ServerStatus> current =
+        servers.stream().filter(server -> !server.isStale(at, pollInterval)).toList();
+    connectors = connectors.stream().map(each -> each.withRoles(roles(each, current))).toList();
     canaries = List.copyOf(canaries);
+  }
+
+  private static Map<Integer, TaskRole> roles(
+      ConnectorStatus connector, List<ServerStatus> servers) {
+    String slot = connector.slot();
+    if (slot == null) {
+      return Map.of();
+    }
+    return servers.stream()
+        .filter(server -> server.server().equals(connector.server()))
+        .flatMap(server -> Stream.ofNullable(server.look()))
+        .map(look -> look.sample().taskRoles(slot))
+        .findFirst()
+        .orElse(Map.of());
   }
 
   /**

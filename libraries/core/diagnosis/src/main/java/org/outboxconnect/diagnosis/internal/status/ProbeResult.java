@@ -43,6 +43,7 @@ public record ProbeResult(String probe, Reading<?> reading) {
     results.add(new ProbeResult("outbox_status", sample.discovery().outboxes()));
     results.add(new ProbeResult("dead_letters", sample.discovery().deadLetters()));
     results.add(new ProbeResult("synchronous_standbys", around.lacksStandbys()));
+    results.add(new ProbeResult("task_roles", around.taskConnections()));
     return results;
   }
 

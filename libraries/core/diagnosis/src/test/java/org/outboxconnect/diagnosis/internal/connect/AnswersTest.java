@@ -11,6 +11,8 @@ import java.util.Optional;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -35,6 +37,28 @@ class AnswersTest {
     assertThat(connector.tasks())
         .containsExactly(new Task(0, "FAILED", "b:8083"), new Task(1, "RUNNING", "a:8083"));
     assertThat(status.toString()).doesNotContain("secret");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "OutboxCdcSource, RUNNING, UNASSIGNED, RUNNING, RUNNING",
+    "OutboxCdcSource, UNASSIGNED, UNASSIGNED, RUNNING, RUNNING",
+    "OutboxCdcSource, RUNNING, UNASSIGNED, UNASSIGNED, UNASSIGNED",
+    "OutboxCdcSource, RUNNING, FAILED, RUNNING, FAILED",
+    "OutboxCdcSource, PAUSED, PAUSED, RUNNING, PAUSED",
+    "PollingOutboxSource, RUNNING, UNASSIGNED, RUNNING, UNASSIGNED"
+  })
+  void should_need_only_one_running_task_under_cdc(
+      String type, String own, String first, String second, String state) {
+    Answer config = json("{\"connector.class\":\"%s\"}".formatted(type));
+    Answer status =
+        json(
+            """
+            {"connector":{"state":"%s"},"tasks":[{"id":0,"state":"%s"},{"id":1,"state":"%s"}]}
+            """
+                .formatted(own, first, second));
+
+    assertThat(Connector.of("outbox", config, status).state()).isEqualTo(state);
   }
 
   @Test

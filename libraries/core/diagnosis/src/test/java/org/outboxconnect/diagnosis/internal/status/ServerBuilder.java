@@ -44,6 +44,7 @@ public final class ServerBuilder {
   private Instant lookedAt = NOW.minusSeconds(4);
   private Reading.Unknown<ServerSample> failure;
   private boolean seen = true;
+  private List<String> taskConnections = List.of();
   private boolean standby;
   private boolean plainRole;
   private long identifier;
@@ -62,6 +63,11 @@ public final class ServerBuilder {
 
   public ServerBuilder with(SlotBuilder... slots) {
     this.slots = Arrays.asList(slots);
+    return this;
+  }
+
+  public ServerBuilder connectedBy(String... applicationNames) {
+    taskConnections = List.of(applicationNames);
     return this;
   }
 
@@ -236,7 +242,8 @@ public final class ServerBuilder {
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_monitor")
             : Reading.known(new WalDirectory(320, 5 * SlotBuilder.GIB)),
-        Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
+        Reading.known(taskConnections));
   }
 
   private static Reading<OpenTransactions> writers() {

@@ -61,6 +61,16 @@ public final class Statuses {
         null);
   }
 
+  /** Task 1 of the connector reads, and task 0 is its standby. */
+  public static MonitorStatus withStandbyTask() {
+    return with(
+        of(
+            ServerBuilder.aServer("orders-db")
+                .connectedBy("outbox-standby 0 orders_outbox", "outbox-reader 1 orders_outbox")),
+        List.of(connector("outbox", "RUNNING", "RUNNING")),
+        List.of());
+  }
+
   public static ConnectorStatus unreachableConnector(String name) {
     return new ConnectorStatus(
         "events",
