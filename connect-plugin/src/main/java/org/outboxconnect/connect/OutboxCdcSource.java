@@ -25,7 +25,7 @@ public final class OutboxCdcSource extends SlotConnector {
       `message.prefix.*` have no effect, because the connector relays no logical decoding messages. \
       It also ignores `database.shutdown.drain.timeout.ms`, because it confirms the slot itself.
 
-      **Tasks.** With `tasks.max` above 1, a second task stands by, and takes over when the \
+      **Tasks.** With `tasks.max` above 1, [a second task](../operations/failover.md#the-standby-task) stands by, and takes over when the \
       reader's worker dies or freezes. With `exactly.once.support=required`, there is one task.
 
       **Tables.** The publication decides what is relayed. An outbox that joins it needs no \

@@ -101,10 +101,7 @@ final class CdcSimulation {
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(server, schedule, ledger, parks);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
-    broker.topicWithLowLimit =
-        workers.all().stream().allMatch(each -> each.hasMetrics) && schedule.chance(10)
-            ? "invoice"
-            : null;
+    broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
     server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
@@ -462,6 +459,7 @@ final class CdcSimulation {
 
   /** The standby alone must deliver the next event, and return to the slot. */
   private void checkTakeover() {
+    workers.all().forEach(MemoryWorker::restartFailedTask);
     schedule.note("the reader's worker dies for good");
     workers.all().stream().filter(MemoryWorker::isReader).toList().forEach(MemoryWorker::die);
     commitPassingEvent();

@@ -23,6 +23,7 @@ final class MemoryReaderLock implements ReaderLock {
   private State state = State.DISCONNECTED;
   private int serverStarts;
   private boolean seemsHeld;
+  private boolean hasStoodBy;
 
   MemoryReaderLock(MemoryServer server, Map<String, String> settings) {
     this.server = server;
@@ -34,6 +35,7 @@ final class MemoryReaderLock implements ReaderLock {
   @Override
   public boolean acquire() {
     if (state() != State.READER) {
+      hasStoodBy = state() == State.STANDBY;
       state =
           server.readerLocks.stream().anyMatch(this::isKeptOutBy) ? State.STANDBY : State.READER;
       serverStarts = server.starts();
@@ -59,6 +61,11 @@ final class MemoryReaderLock implements ReaderLock {
   @Override
   public boolean isHeld() {
     return seemsHeld;
+  }
+
+  @Override
+  public boolean hasStoodBy() {
+    return hasStoodBy;
   }
 
   /** The worker closes the connection when its task is restarted. */

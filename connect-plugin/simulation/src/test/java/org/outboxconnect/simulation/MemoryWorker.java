@@ -118,17 +118,24 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     this.parks = new ConnectorModel(config.given()).parks();
     this.database = database;
     this.index = index;
-    this.storedOffset = first == null ? new AtomicReference<>(Position.NONE) : first.storedOffset;
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
-    this.connector =
-        first == null ? new SimulatedConnector(schedule, this::reconfigure) : first.connector;
-    this.chain = first == null ? new MemoryChain(schedule.chance(70)) : first.chain;
-    this.hasMetrics = schedule.chance(75);
-    this.habits =
-        new MemoryTaskThread.Habits(
-            schedule.oneOf(List.of(0, 0, 0, 0, 1, 30)), schedule.chance(20), schedule.chance(50));
+    if (first == null) {
+      this.storedOffset = new AtomicReference<>(Position.NONE);
+      this.connector = new SimulatedConnector(schedule, this::reconfigure);
+      this.chain = new MemoryChain(schedule.chance(70));
+      this.hasMetrics = schedule.chance(75);
+      this.habits =
+          new MemoryTaskThread.Habits(
+              schedule.oneOf(List.of(0, 0, 0, 0, 1, 30)), schedule.chance(20), schedule.chance(50));
+    } else {
+      this.storedOffset = first.storedOffset;
+      this.connector = first.connector;
+      this.chain = first.chain;
+      this.hasMetrics = first.hasMetrics;
+      this.habits = first.habits;
+    }
     schedule.note(habits + ", metrics: " + hasMetrics);
   }
 
@@ -175,7 +182,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     Map<String, String> settings = new HashMap<>(config.given());
     settings.putAll(taskSettings);
     connector.answer(settings);
-    ReaderLock lock = ReaderLock.UNSHARED;
+    ReaderLock lock = ReaderLock.Fixed.READER;
     if (index != null) {
       settings.put(CdcConfig.TASK_INDEX, index.toString());
       locks.add(new MemoryReaderLock(database.server, settings));
@@ -249,13 +256,18 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     kill();
   }
 
+  /** An operator restarts the task if it has failed. */
+  void restartFailedTask() {
+    isFailed = false;
+  }
+
   void comeBack() {
     isDown = false;
   }
 
   @Override
   public String toString() {
-    return index == null ? "a task" : "task " + index;
+    return index == null ? "the task" : "task " + index;
   }
 
   private ExecutorService newThread() {
@@ -499,7 +511,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     if (task == null || callsInProgress > 0) {
       return;
     }
-    schedule.note("stop the task: " + cause);
+    schedule.note("stop " + this + ": " + cause);
     flushOffsets();
     threads.clear();
     call(() -> {
@@ -515,7 +527,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   /** Connect also starts the failed tasks of a worker that it has lost. */
   void kill() {
     if (task != null) {
-      schedule.note("kill the task");
+      schedule.note("kill " + this);
       isFailed = false;
       forgetTask();
       if (callsInProgress > 0) {

@@ -24,7 +24,9 @@ class PlantedDefectsIT {
       failure = catchThrowable(new CdcSimulation(seed, defect)::run);
     }
 
-    assertThat(failure).hasMessageStartingWith("Seed " + seed).hasMessageContaining("start a task");
+    assertThat(failure)
+        .hasMessageStartingWith("Seed " + seed)
+        .hasMessageContaining("start the task");
     assertThat(failure.getCause())
         .as("a guarantee, not an exception")
         .isInstanceOf(AssertionError.class)

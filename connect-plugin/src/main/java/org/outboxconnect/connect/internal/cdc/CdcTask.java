@@ -96,7 +96,7 @@ public final class CdcTask extends SourceTask {
             Ticker.SYSTEM,
             started.gate(),
             progress,
-            config.hasStandby() ? new PostgresReaderLock(config) : ReaderLock.UNSHARED,
+            lock(started),
             parking);
     Relay created = events.start(started, services, sessions(services));
     ConnectorModel connector = new ConnectorModel(config.given());
@@ -107,6 +107,17 @@ public final class CdcTask extends SourceTask {
             new Remedies(connector).afterViolation(),
             TopicCreator::createPredicted));
     created.connect();
+  }
+
+  /**
+   * Chooses how the task learns its role. A standby cannot fence its predecessor's open Kafka
+   * transaction, so the first task always reads on a worker that uses transactions.
+   */
+  private ReaderLock lock(Delivery started) {
+    if (config.hasStandby() && !started.usesTransactions()) {
+      return new PostgresReaderLock(config);
+    }
+    return config.taskIndex() == 0 ? ReaderLock.Fixed.READER : ReaderLock.Fixed.IDLE;
   }
 
   private SlotSession.Opener sessions(TaskServices services) {

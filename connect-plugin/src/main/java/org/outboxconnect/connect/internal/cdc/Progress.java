@@ -46,7 +46,7 @@ final class Progress {
   /** When the last drain of a backlog from the tables began, or null. */
   volatile @Nullable Long drainNanos;
 
-  /** Whether the task has stood by, and has not opened the slot since. */
+  /** Whether the task has stood by on this server, and has not opened the slot since. */
   boolean isTakingOver;
 
   private @Nullable Problem streamFault;

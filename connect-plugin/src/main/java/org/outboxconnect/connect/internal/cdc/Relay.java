@@ -39,7 +39,10 @@ final class Relay {
   /** How often the standby tries the reader's lock. */
   private static final Duration STANDBY_INTERVAL = Duration.ofMillis(250);
 
-  /** How long the second task waits at its start, so that the first usually becomes the reader. */
+  /**
+   * How long one of two tasks waits at its start, so that the other usually becomes the reader. The
+   * choice varies with each requested restart, because a fault may affect only one worker.
+   */
   private static final Duration HEAD_START = Duration.ofSeconds(1);
 
   /** Filters the records just before they are added to the gate. */
@@ -68,7 +71,8 @@ final class Relay {
     this.services = services;
     this.config = services.config();
     this.ticker = services.ticker();
-    this.nextAttempt = ticker.nanos() + config.taskIndex() * HEAD_START.toNanos();
+    boolean yields = config.hasStandby() && config.restartId() % 2 != config.taskIndex();
+    this.nextAttempt = ticker.nanos() + (yields ? HEAD_START.toNanos() : 0);
   }
 
   /**
@@ -123,6 +127,7 @@ final class Relay {
         return;
       }
       isStandby = false;
+      services.progress().isTakingOver &= services.lock().hasStoodBy();
       SlotSession opened = opener.open();
       session = opened;
       opened.start();

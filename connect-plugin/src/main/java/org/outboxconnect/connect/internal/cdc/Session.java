@@ -205,10 +205,15 @@ final class Session extends StreamingSession {
         store, config, changes, origin(startLsn), delivered, bypass.baselines());
   }
 
-  /** Reports undone commits, because this session's records replace the offset that shows them. */
+  /**
+   * Reports undone commits, because this session's records replace the offset that shows them. A
+   * takeover leaves that to the previous reader, because the offset must be fetched from Kafka.
+   */
   private @Nullable FilteredStream withoutStream() throws SQLException {
     dispatcher = new Dispatcher(services, store, id);
-    new Slot(store.slot(), config).reportUndone(services.storedOffset().get());
+    if (!progress.isTakingOver) {
+      new Slot(store.slot(), config).reportUndone(services.storedOffset().get());
+    }
     return null;
   }
 

@@ -434,6 +434,11 @@ public final class Delivery {
     return supervisor.hasGivenUp();
   }
 
+  /** Whether the task's producer is known to use Kafka transactions. */
+  public boolean usesTransactions() {
+    return worker.usesTransactions();
+  }
+
   /** Whether the task has asked its connector for a restart, or will after a delay. */
   public boolean hasRequestedRestart() {
     return supervisor.hasRequestedRestart();

@@ -8,10 +8,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.connect.source.SourceConnectorContext;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
@@ -79,6 +85,64 @@ class StandbyIT {
       }
       restart.complete(null);
       Wait.require("the lock", Duration.ofSeconds(30), other::acquire);
+    }
+  }
+
+  @Test
+  void should_not_let_a_connector_of_the_same_name_keep_another_slot_waiting() throws Exception {
+    try (ReaderLock one = lock(settings(0));
+        ReaderLock other = lock(database.settings("task.index", "0", "slot.name", "other"))) {
+      assertThat(one.acquire()).isTrue();
+      assertThat(other.acquire()).isTrue();
+    }
+  }
+
+  @Test
+  void should_take_over_from_the_slot_when_an_event_exists_only_there() throws Exception {
+    try (DrivenCdcTask second = new DrivenCdcTask(settings(1))) {
+      try (DrivenCdcTask first = new DrivenCdcTask(settings(0))) {
+        database.write("outbox_write", 1, 1);
+        first.pollUntil(() -> !first.events.isEmpty() && database.pending().isEmpty());
+        second.pollUntil(() -> isNamed("outbox-standby 1"));
+      }
+      database.write("outbox_write", 2, 2);
+      database.run("DELETE FROM outbox");
+      database.write("outbox_write", 3, 3);
+
+      second.pollUntil(() -> second.payloads.containsAll(range(2, 3)));
+
+      assertThat(second.payloads).endsWith(2, 3);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, requested, 1", "2, requested, 2", "5, requested, 2", "2, required, 1"})
+  void should_run_at_most_one_standby(int maxTasks, String exactlyOnce, int tasks) {
+    OutboxCdcSource connector = new OutboxCdcSource();
+    connector.initialize(new IdleContext());
+    connector.start(database.settings("exactly.once.support", exactlyOnce));
+    try {
+      assertThat(connector.taskConfigs(maxTasks)).hasSize(tasks).doesNotHaveDuplicates();
+    } finally {
+      connector.stop();
+    }
+  }
+
+  private static final class IdleContext implements SourceConnectorContext {
+    @Override
+    public OffsetStorageReader offsetStorageReader() {
+      return null;
+    }
+
+    @Override
+    public void requestTaskReconfiguration() {}
+
+    @Override
+    public void raiseError(Exception error) {}
+
+    @Override
+    public PluginMetrics pluginMetrics() {
+      return null;
     }
   }
 

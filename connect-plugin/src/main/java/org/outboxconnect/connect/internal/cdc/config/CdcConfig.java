@@ -14,6 +14,7 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.restart.StandingRestart;
 import org.outboxconnect.connect.internal.delivery.trial.ChainProbe;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.header.SendTimes;
@@ -338,6 +339,11 @@ public final class CdcConfig {
   /** Whether the task with these settings is one of two, of which one stands by. */
   public boolean hasStandby() {
     return given.containsKey(TASK_INDEX);
+  }
+
+  /** Identifies the last restart that a task has requested. It is 0 before the first. */
+  public long restartId() {
+    return Long.parseLong(given.getOrDefault(StandingRestart.ID_KEY, "0"));
   }
 
   public int taskIndex() {

@@ -117,9 +117,14 @@ public final class Bypass {
     return isOn();
   }
 
-  /** Lets the tables supply all events of a new reader, if they can. Returns whether they do. */
+  /**
+   * Lets the tables supply all events of a new reader, unless they could overtake an event that
+   * exists only in the WAL. Returns whether they do.
+   */
   public boolean beginTakeover() throws SQLException {
-    if (!isPossible() || !store.pendingRows().mayBypassSlot()) {
+    if (!isPossible()
+        || !store.pendingRows().mayAdvanceSlot()
+        || !store.pendingRows().mayBypassSlot()) {
       return false;
     }
     LOG.info("Taking over slot [{}]. The table supplies the events meanwhile", config.slot());

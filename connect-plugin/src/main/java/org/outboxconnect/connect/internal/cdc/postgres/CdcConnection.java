@@ -131,18 +131,22 @@ public final class CdcConnection implements AutoCloseable {
    * Returns the {@code wal_sender_timeout} of the connection's role and options, in milliseconds.
    */
   public long senderTimeoutMillis() throws SQLException {
-    return Queries.one(
-        connection,
+    return one(
         "SELECT setting::bigint FROM pg_catalog.pg_settings WHERE name = 'wal_sender_timeout'",
         row -> row.getLong(1));
   }
 
   /**
    * Makes the server also end this connection if it is idle, so that a frozen worker loses its
-   * locks.
+   * locks. On Linux, the server also notices a killed worker in the middle of a long statement.
    */
   void endIfIdle() throws SQLException {
-    run("SELECT set_config('idle_session_timeout', ?, false)", FROZEN_AFTER.toMillis() + "ms");
+    run(
+        """
+        SELECT set_config('idle_session_timeout', ?, false),
+          CASE WHEN version() LIKE '%linux%' THEN set_config('client_connection_check_interval', '500ms', false) END
+        """,
+        FROZEN_AFTER.toMillis() + "ms");
   }
 
   public int major() throws SQLException {

@@ -77,6 +77,9 @@ final class PostgresPendingStore implements PendingStore {
 
   @Override
   public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
+    if (installations.isEmpty()) {
+      database.endIfIdle(); // The next call takes the session's lock.
+    }
     List<Optional<Baseline>> found = new ArrayList<>();
     for (String installation : database.activeInstallations()) {
       found.addAll(
@@ -91,9 +94,6 @@ final class PostgresPendingStore implements PendingStore {
         found.contains(Optional.<Baseline>empty())
             ? List.of()
             : found.stream().map(Optional::orElseThrow).toList();
-    if (installations.isEmpty() && !baselines.isEmpty()) {
-      database.endIfIdle();
-    }
     outboxes = baselines.stream().map(Baseline::outbox).toList();
     installations =
         baselines.stream().map(each -> each.outbox().installation()).distinct().toList();
@@ -124,7 +124,7 @@ final class PostgresPendingStore implements PendingStore {
   /** Streaming needs neither the privilege to read a table, nor an exemption from its policies. */
   private boolean mayRead(OutboxName outbox) throws SQLException {
     try {
-      database.run("SELECT * FROM %s LIMIT 0".formatted(outbox.quotedName()));
+      database.run("SELECT xmin, * FROM %s LIMIT 0".formatted(outbox.quotedName()));
       return true;
     } catch (SQLException e) {
       if ("42501".equals(e.getSQLState())) {

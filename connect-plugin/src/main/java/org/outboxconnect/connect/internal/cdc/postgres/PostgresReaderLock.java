@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
-import org.outboxconnect.connect.internal.delivery.restart.StandingRestart;
 import org.outboxconnect.contract.internal.Daemons;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,13 +40,14 @@ public final class PostgresReaderLock implements ReaderLock {
   private final ScheduledExecutorService thread;
   private @Nullable CdcConnection connection;
   private volatile boolean isHeld;
+  private volatile boolean hasStoodBy;
 
   /** Connects at the first call of {@link #acquire}. */
   public PostgresReaderLock(CdcConfig config) {
     this.config = config;
     this.key =
-        "org.outboxconnect.reader.%s.%s"
-            .formatted(config.given().get("name"), config.given().get(StandingRestart.ID_KEY));
+        "org.outboxconnect.reader.%s.%s.%d"
+            .formatted(config.slot(), config.given().get("name"), config.restartId());
     this.thread =
         Executors.newSingleThreadScheduledExecutor(
             Daemons.named("outbox-reader-lock-" + config.slot()));
@@ -73,6 +73,7 @@ public final class PostgresReaderLock implements ReaderLock {
         open.run("SELECT set_config('application_name', ?, false)", name("reader"));
         isHeld = true;
       }
+      hasStoodBy |= !isHeld;
       return isHeld;
     } catch (SQLException e) {
       disconnect();
@@ -92,6 +93,11 @@ public final class PostgresReaderLock implements ReaderLock {
   @Override
   public boolean isHeld() {
     return isHeld;
+  }
+
+  @Override
+  public boolean hasStoodBy() {
+    return hasStoodBy;
   }
 
   private synchronized void keepAlive() {
@@ -121,6 +127,7 @@ public final class PostgresReaderLock implements ReaderLock {
 
   private void disconnect() {
     isHeld = false;
+    hasStoodBy = false;
     if (connection != null) {
       connection.close();
       connection = null;
