@@ -89,7 +89,7 @@ final class Relays {
   /** A task reads the schema when it starts. */
   void restartOneOfEachKind() {
     for (ConnectorFile connector : List.of(cdc.get(0), polling)) {
-      rest().restartTask(connector.name(), 0);
+      rest().restartTasks(connector.name());
     }
   }
 

@@ -71,7 +71,12 @@ public final class ConnectCluster implements AutoCloseable {
    * one until another has taken over.
    */
   public ConnectWorker ownerOfTask(String connector) {
-    return byId(rest.ownerOfTask(connector));
+    return ownerOfTask(connector, 0);
+  }
+
+  /** The same for the task of this number. */
+  public ConnectWorker ownerOfTask(String connector, int task) {
+    return byId(rest.ownerOfTask(connector, task));
   }
 
   /**

@@ -89,6 +89,11 @@ public final class ConnectRest {
     send("POST", "%s/tasks/%d/restart".formatted(path(name), task), null);
   }
 
+  /** Restarts every task, running or failed, but not the connector. */
+  public void restartTasks(String name) {
+    status(name).tasks().forEach(task -> restartTask(name, task.id()));
+  }
+
   /** What the workers say about a connector. */
   public ConnectorStatus status(String name) {
     return ConnectorStatus.of(get(path(name) + "/status"));
@@ -124,15 +129,17 @@ public final class ConnectRest {
   }
 
   /**
-   * The {@link ConnectWorker#id() id} of the worker that has task 0, as the group knows it.
+   * The {@link ConnectWorker#id() id} of the worker that has a task, as the group knows it.
    *
-   * @throws StackException if the connector has no task
+   * @throws StackException if the connector has no such task
    */
-  public String ownerOfTask(String name) {
+  public String ownerOfTask(String name, int task) {
     ConnectorStatus status = status(name);
     return status.tasks().stream()
+        .filter(each -> each.id() == task)
         .findFirst()
-        .orElseThrow(() -> new StackException("Connector [%s] has no task".formatted(name)))
+        .orElseThrow(
+            () -> new StackException("Connector [%s] has no task %d".formatted(name, task)))
         .workerId();
   }
 

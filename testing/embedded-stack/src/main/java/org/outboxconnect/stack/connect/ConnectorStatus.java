@@ -44,9 +44,12 @@ public record ConnectorStatus(
 
   /** Tells whether the connector, and at least one task and every task, is RUNNING. */
   public boolean running() {
-    return state.equals("RUNNING")
-        && !tasks.isEmpty()
-        && tasks.stream().allMatch(task -> task.state().equals("RUNNING"));
+    return state.equals("RUNNING") && allTasksAre("RUNNING");
+  }
+
+  /** Tells whether the connector has a task, and every task is in this state. */
+  public boolean allTasksAre(String taskState) {
+    return !tasks.isEmpty() && tasks.stream().allMatch(task -> task.state().equals(taskState));
   }
 
   /** Tells whether the connector or one of its tasks is FAILED. */

@@ -237,9 +237,10 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     return rest().status(connector.name());
   }
 
-  /** Waits until the task has failed, and returns why. */
-  String awaitFailure() {
-    Wait.require("the task to fail", GENEROUS, () -> rest().status(CONNECTOR).failed());
+  /** Waits until every task has failed, and returns why. The standby fails after its takeover. */
+  public String awaitFailure() {
+    Wait.require(
+        "every task to fail", GENEROUS, () -> rest().status(CONNECTOR).allTasksAre("FAILED"));
     return rest().status(CONNECTOR).traces();
   }
 
@@ -348,6 +349,11 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** Makes a connector confirm its position twice a second, for tests that wait for the slot. */
   static ConnectorFile confirmingOften(ConnectorFile connector) {
     return connector.with("heartbeat.interval.ms", "500").with("status.update.interval.ms", "500");
+  }
+
+  /** Leaves a connector without a standby, for tests of what its only task does. */
+  public static ConnectorFile withOneTask(ConnectorFile connector) {
+    return connector.with("tasks.max", "1");
   }
 
   /** Makes a connector fail at an event that it cannot send, instead of parking it. */

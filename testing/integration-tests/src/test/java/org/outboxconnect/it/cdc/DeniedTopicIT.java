@@ -39,10 +39,10 @@ class DeniedTopicIT {
       write("Denied", "one");
       write("Good", "after");
       assertThat(PIPELINE.awaitFailure()).contains("TopicAuthorizationException", "Denied.events");
-      PIPELINE.awaitStatus("publish_errors = 1 AND last_publish_error ~ 'rejected.*Denied.events'");
+      PIPELINE.awaitStatus("publish_errors = 2 AND last_publish_error ~ 'rejected.*Denied.events'");
 
       Acls.allowAll(admin);
-      PIPELINE.rest().restartTask(CdcPipeline.CONNECTOR, 0);
+      PIPELINE.rest().restartTasks(CdcPipeline.CONNECTOR);
       denied.awaitKey("one");
       good.awaitKey("after");
     }

@@ -14,9 +14,9 @@ import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * Takeover after SIGKILL with the packaged worker properties, in the slowest case: the group keeps
- * its leader, which waits {@code scheduled.rebalance.max.delay.ms} for the lost worker. {@code
- * ClusterFaultsIT} covers the other cases.
+ * Takeover of a single task after SIGKILL with the packaged worker properties, in the slowest case:
+ * the group keeps its leader, which waits {@code scheduled.rebalance.max.delay.ms} for the lost
+ * worker. {@code ClusterFaultsIT} covers the other cases.
  */
 @Tag("extended")
 class RebalanceIT {
@@ -31,7 +31,7 @@ class RebalanceIT {
     PIPELINE.runIdleConnector();
     ConnectCluster connect = PIPELINE.stack().connect();
     connect.addWorker();
-    PIPELINE.createConnector();
+    PIPELINE.create(CdcPipeline.withOneTask(PIPELINE.packagedConnector()));
     ConnectWorker owner = connect.ownerOfTask(CdcPipeline.CONNECTOR);
     ConnectWorker leader = connect.leader();
     assertThat(leader).isNotSameAs(owner);

@@ -106,7 +106,8 @@ class RefusedRecordsIT {
     PIPELINE.awaitStatus("last_publish_error ~ '%s'".formatted(refused));
     try (TopicReader reader = PIPELINE.reader(topic)) {
       Parking.requireInOrder(reader, Parking.numbers(1, Parking.REFUSED - 1));
-      assertThat(reader.end()).isEqualTo(Parking.REFUSED - 1);
+      assertThat(reader.await((int) reader.end()))
+          .allMatch(record -> Parking.number(record) < Parking.REFUSED);
 
       PIPELINE.reconfigure(cdc(topic));
 

@@ -59,9 +59,9 @@ class SpillCommandIT {
     }
     PIPELINE.rest().pause(CONNECTOR);
     Wait.require(
-        "the task to pause",
+        "the tasks to pause",
         GENEROUS,
-        () -> PIPELINE.rest().status(CONNECTOR).tasks().get(0).state().equals("PAUSED"));
+        () -> PIPELINE.rest().status(CONNECTOR).allTasksAre("PAUSED"));
     write(3);
 
     SpillCommand.spill(PIPELINE, LOGIN);

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,8 +80,8 @@ class StandingRestartIT {
     PIPELINE.rest().pause(CONNECTOR);
     Wait.require("the pause", GENEROUS, () -> status().state().equals("PAUSED"));
     Files.delete(outage);
-    PIPELINE.rest().restartTask(CONNECTOR, 0);
-    Wait.require("a paused task", GENEROUS, () -> status().tasks().get(0).state().equals("PAUSED"));
+    PIPELINE.rest().restartTasks(CONNECTOR);
+    Wait.require("paused tasks", GENEROUS, () -> status().allTasksAre("PAUSED"));
     long tasks = linesInLogs("Creating task");
 
     awaitRequests(8); // they take longer than the connector's backoff
@@ -106,17 +108,20 @@ class StandingRestartIT {
     PIPELINE.run("SELECT outbox_append('%s', 'early', 'Made', '{}'::jsonb)".formatted(type));
     awaitEvent("early");
     String id = status().workerId();
-    assertThat(status().tasks().get(0).workerId()).isNotEqualTo(id);
     ConnectWorker owner =
         PIPELINE.stack().connect().workers().stream()
             .filter(worker -> worker.id().equals(id))
             .findFirst()
             .orElseThrow();
 
+    List<ConnectWorker> others = new ArrayList<>(PIPELINE.stack().connect().workers());
+    others.remove(owner);
+    new ConnectorTasks(PIPELINE).moveReaderTo(others.getFirst());
+
     owner.kill();
     try {
       failTask();
-      PIPELINE.awaitFailure();
+      Wait.require("the task to fail", GENEROUS, () -> status().failed());
       assertThat(status().workerId()).isEqualTo(id);
 
       awaitEvent("later");

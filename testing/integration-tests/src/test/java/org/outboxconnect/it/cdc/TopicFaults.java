@@ -100,7 +100,7 @@ public final class TopicFaults {
       assertThat(numbers(captured, 1)).containsExactly(1);
 
       liftLimit("Large.events");
-      pipeline.rest().restartTask(CdcPipeline.CONNECTOR, 0);
+      pipeline.rest().restartTasks(CdcPipeline.CONNECTOR);
       assertThat(numbers(captured, 4)).containsExactly(1, 2, 3, 4);
     }
   }

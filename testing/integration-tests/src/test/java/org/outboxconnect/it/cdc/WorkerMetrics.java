@@ -37,22 +37,22 @@ final class WorkerMetrics implements AutoCloseable {
   }
 
   /**
-   * What a transformation of a connector's task 0 counts: by the metric's name, with the value of
-   * its own tag behind a blank if it has one.
+   * What a transformation counts in all tasks of a connector: by the metric's name, with the value
+   * of its own tag behind a blank if it has one.
    */
   Map<String, Long> of(String connectorName, String alias, String tag)
       throws IOException, JMException {
     MBeanServerConnection server = connector.getMBeanServerConnection();
     ObjectName pattern =
         new ObjectName(
-            "kafka.connect:type=plugins,connector=%s,task=0,transformation=%s,*"
+            "kafka.connect:type=plugins,connector=%s,transformation=%s,*"
                 .formatted(connectorName, alias));
     Map<String, Long> counts = new TreeMap<>();
     for (ObjectName bean : server.queryNames(pattern, null)) {
       String tagged = bean.getKeyProperty(tag);
       for (MBeanAttributeInfo info : server.getMBeanInfo(bean).getAttributes()) {
         String name = info.getName() + (tagged == null ? "" : " " + tagged);
-        counts.put(name, (Long) server.getAttribute(bean, info.getName()));
+        counts.merge(name, (Long) server.getAttribute(bean, info.getName()), Long::sum);
       }
     }
     return counts;

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
+import org.outboxconnect.it.cdc.ConnectorTasks;
 import org.outboxconnect.it.failure.Aggregate;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
@@ -194,6 +195,10 @@ final class Trial implements AutoCloseable {
 
   Side debezium() {
     return debezium;
+  }
+
+  ConnectorTasks tasksOf(Side side) {
+    return new ConnectorTasks(side.workers().cluster(), side.name(), database::texts);
   }
 
   List<Side> sides() {

@@ -8,7 +8,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.outboxconnect.stack.connect.ConnectWorker;
-import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
 /** The situations in which a worker is lost, while a second one is in the group. */
@@ -24,17 +23,16 @@ final class WorkerFaults {
       for (Side side : trial.sides()) {
         side.workers().addWorker();
       }
+      trial.sides().forEach(side -> trial.tasksOf(side).awaitSpread());
       Instant joined = Instant.now();
       Wait.require("new events", GENEROUS, () -> trial.haveCaughtUp(joined));
-      trial.sides().forEach(side -> owners.add(owner(side)));
-    }
-
-    static ConnectWorker owner(Side side) {
-      return side.workers().cluster().ownerOfTask(side.name());
+      trial.sides().forEach(side -> owners.add(trial.tasksOf(side).readersWorker()));
     }
 
     void requireTakeover(Trial trial) {
-      assertThat(trial.sides()).map(LostWorker::owner).doesNotContainAnyElementsOf(owners);
+      assertThat(trial.sides())
+          .map(side -> trial.tasksOf(side).readersWorker())
+          .doesNotContainAnyElementsOf(owners);
     }
   }
 
@@ -92,10 +90,17 @@ final class WorkerFaults {
     @Override
     public void strike(Trial trial) throws Exception {
       for (Side side : trial.sides()) {
-        ConnectorStatus status = side.rest().status(side.name());
-        assertThat(status.workerId()).isNotEqualTo(status.tasks().get(0).workerId());
-        killed.add(status.workerId());
+        String id = side.rest().status(side.name()).workerId();
+        ConnectWorker other =
+            side.workers().cluster().workers().stream()
+                .filter(worker -> worker.alive() && !worker.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+        trial.tasksOf(side).moveReaderTo(other);
+        killed.add(id);
       }
+      Instant moved = Instant.now();
+      Wait.require("new events", GENEROUS, () -> trial.haveCaughtUp(moved));
       trial.sides().stream()
           .flatMap(side -> side.workers().cluster().workers().stream())
           .filter(worker -> killed.contains(worker.id()))

@@ -13,8 +13,9 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 
 /**
- * Workers of a group die and come while four services write, and everything arrives. In CI, {@code
- * RebalanceIT} tests a takeover, and {@link ServerFaultsIT} a kill under load.
+ * Workers of a group die and come while four services write, and everything arrives. Each connector
+ * has one task, which Connect has to move. In CI, {@code RebalanceIT} tests a takeover, and {@link
+ * ServerFaultsIT} a kill under load.
  */
 @Tag("soak")
 @Timeout(900)
@@ -29,7 +30,7 @@ class ClusterFaultsIT {
     @Test
     void should_deliver_everything_in_order_when_workers_die_and_come() throws Exception {
       Scenario.prepare(PIPELINE);
-      PIPELINE.createConnector();
+      PIPELINE.create(CdcPipeline.withOneTask(PIPELINE.packagedConnector()));
       strike(PIPELINE, List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
     }
   }

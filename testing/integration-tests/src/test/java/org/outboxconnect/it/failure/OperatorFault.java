@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.it.cdc.ConnectorTasks;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -45,13 +46,14 @@ enum OperatorFault implements Fault {
       ConnectorFile before = ConnectorFile.of(CONNECTOR, rest.config(CONNECTOR));
       WorkerLog log = new WorkerLog(scenario.pipeline());
       long starts = log.count(TASK_STARTED);
+      long tasks = new ConnectorTasks(scenario.pipeline()).count();
       // The same configuration again would change nothing, and start nothing.
       rest.put(before.with("max.batch.size", "41"));
-      log.await(TASK_STARTED, starts + 1);
+      log.await(TASK_STARTED, starts + tasks);
       scenario.awaitCommits(MEANWHILE);
       rest.put(before);
-      log.await(TASK_STARTED, starts + 2);
-      return "the task was started anew for each of two configurations";
+      log.await(TASK_STARTED, starts + 2 * tasks);
+      return "the tasks were started anew for each of two configurations";
     }
   },
 
@@ -125,8 +127,9 @@ enum OperatorFault implements Fault {
   private static String restartTask(Scenario scenario, int times) {
     WorkerLog log = new WorkerLog(scenario.pipeline());
     long starts = log.count(TASK_STARTED);
+    ConnectorTasks tasks = new ConnectorTasks(scenario.pipeline());
     for (int restart = 1; restart <= times; restart++) {
-      scenario.pipeline().rest().restartTask(CONNECTOR, 0);
+      scenario.pipeline().rest().restartTask(CONNECTOR, tasks.reader());
       log.await(TASK_STARTED, starts + restart);
     }
     return "the worker has started the task %d times".formatted(log.count(TASK_STARTED) - starts);
@@ -142,9 +145,7 @@ enum OperatorFault implements Fault {
         CdcPipeline.GENEROUS,
         () -> {
           var status = scenario.pipeline().rest().status(CONNECTOR);
-          return status.state().equals(state)
-              && status.tasks().stream().allMatch(task -> task.state().equals(state))
-              && !status.tasks().isEmpty();
+          return status.state().equals(state) && status.allTasksAre(state);
         });
   }
 }

@@ -3,6 +3,7 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.it.cdc.ConnectorTasks;
 import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.net.TcpProxy;
@@ -86,7 +87,7 @@ enum ServerFault implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       return keepAway(
-          scenario, () -> scenario.pipeline().rest().restartTask(CdcPipeline.CONNECTOR, 0));
+          scenario, () -> scenario.pipeline().rest().restartTasks(CdcPipeline.CONNECTOR));
     }
   },
 
@@ -129,10 +130,12 @@ enum ServerFault implements Fault {
   private static String keepAway(Scenario scenario, Runnable meanwhile) throws Exception {
     TcpProxy proxy = scenario.pipeline().stack().databaseProxy();
     long before = proxy.refused();
+    int attempts = 4 * new ConnectorTasks(scenario.pipeline()).count();
     proxy.cut();
     try {
       meanwhile.run();
-      Wait.require("several attempts", CdcPipeline.GENEROUS, () -> proxy.refused() >= before + 4);
+      Wait.require(
+          "several attempts", CdcPipeline.GENEROUS, () -> proxy.refused() >= before + attempts);
       assertThat(scenario.pipeline().rest().status(CdcPipeline.CONNECTOR).failed()).isFalse();
     } finally {
       proxy.restore();

@@ -122,7 +122,7 @@ class SpillFaultsIT {
     PIPELINE.reconfigure(CdcPipeline.failing(connector()));
     PIPELINE.stack().broker().createTopic(type + ".events", 1, Map.of("max.message.bytes", "2000"));
     write(type, "large");
-    Wait.require("the task to fail", GENEROUS, () -> PIPELINE.rest().status(CONNECTOR).failed());
+    PIPELINE.awaitFailure();
   }
 
   private static void repairTask(String type) throws Exception {
@@ -147,7 +147,7 @@ class SpillFaultsIT {
                           .get(limit.name())
                           .value()));
     }
-    PIPELINE.rest().restartTask(CONNECTOR, 0);
+    PIPELINE.rest().restartTasks(CONNECTOR);
     try (TopicReader reader = PIPELINE.reader(topic.name())) {
       reader.awaitKey("large");
     }

@@ -19,9 +19,9 @@ enum Spilled implements Fault {
     void spill(Scenario scenario, CdcPipeline pipeline) throws Exception {
       pipeline.rest().pause(CONNECTOR);
       Wait.require(
-          "the task to pause",
+          "the tasks to pause",
           GENEROUS,
-          () -> pipeline.rest().status(CONNECTOR).tasks().get(0).state().equals("PAUSED"));
+          () -> pipeline.rest().status(CONNECTOR).allTasksAre("PAUSED"));
       scenario.awaitCommits(MEANWHILE);
       SpillCommand.spill(pipeline, CdcPipeline.RELAY);
     }

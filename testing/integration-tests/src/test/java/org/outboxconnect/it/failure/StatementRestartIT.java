@@ -86,7 +86,7 @@ class StatementRestartIT {
     for (Statement statement : Statement.values()) {
       all.add(statement.name());
     }
-    return CdcPipeline.failing(PIPELINE.packagedConnector())
+    return CdcPipeline.failing(CdcPipeline.withOneTask(PIPELINE.packagedConnector()))
         .with("transforms.guard.aggregate.types", String.join(",", all))
         .with("transforms.outbox.route.topic.regex", "(?<routedByValue>[A-Z_]+).*")
         .with("topic.creation.default.partitions", "1");

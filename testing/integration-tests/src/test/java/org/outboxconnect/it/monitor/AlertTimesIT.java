@@ -128,13 +128,10 @@ class AlertTimesIT {
     // The slowest takeover: the leader survives, and waits for the lost worker.
     ConnectWorker leader = connect.leader();
     ConnectWorker lost = connect.workers().get(connect.worker(0).equals(leader) ? 1 : 0);
-    List<WatchedOutbox> moved =
-        MODES.stream().filter(each -> connect.ownerOfTask(each.name()).equals(lost)).toList();
+    List<WatchedOutbox> moved = MODES.stream().filter(each -> hasTaskOn(lost, each)).toList();
     assertThat(moved).isNotEmpty();
     lost.kill();
-    runUntil(() ->
-        moved.stream().allMatch(each -> connect.ownerOfTask(each.name()).equals(leader))
-            && isUpToDate());
+    runUntil(() -> moved.stream().noneMatch(each -> hasTaskOn(lost, each)) && isUpToDate());
     report("takeover of " + moved.stream().map(WatchedOutbox::name).toList());
 
     runDuring(lost::start);
@@ -199,6 +196,11 @@ class AlertTimesIT {
     softly.assertThat(webhook.alerts()).allMatch(Receiver.Alert::isFiring);
     softly.assertThat(notifications.alerts()).allMatch(Receiver.Alert::isFiring);
     softly.assertThat(prometheus.query(FIRING)).hasSize(all.size());
+  }
+
+  private static boolean hasTaskOn(ConnectWorker worker, WatchedOutbox outbox) {
+    return PIPELINE.rest().status(outbox.name()).tasks().stream()
+        .anyMatch(task -> task.workerId().equals(worker.id()));
   }
 
   private static boolean isUpToDate() throws Exception {
