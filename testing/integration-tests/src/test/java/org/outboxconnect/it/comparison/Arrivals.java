@@ -7,9 +7,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -24,7 +25,7 @@ import org.outboxconnect.it.failure.Seen;
 import org.outboxconnect.stack.process.Wait;
 
 /** A consumer of one topic, on a thread of its own. It notes the first arrival of each event. */
-final class Arrivals implements AutoCloseable {
+public final class Arrivals implements AutoCloseable {
 
   private static final Duration POLL = Duration.ofMillis(200);
 
@@ -32,19 +33,19 @@ final class Arrivals implements AutoCloseable {
   private final String topic;
   private final String aggregateType;
   private final Map<UUID, Instant> times = new ConcurrentHashMap<>();
-  private final List<Seen> firsts = new CopyOnWriteArrayList<>();
+  private final Queue<Seen> firsts = new ConcurrentLinkedQueue<>();
   private final Thread thread = new Thread(this::run, "consumer");
   private volatile boolean rewinding;
   private volatile boolean closing;
   private volatile RuntimeException failure;
 
-  Arrivals(String bootstrapServers, String topic, String aggregateType) {
+  public Arrivals(String bootstrapServers, String topic, String aggregateType) {
     this.bootstrapServers = bootstrapServers;
     this.topic = topic;
     this.aggregateType = aggregateType;
   }
 
-  void start() {
+  public void start() {
     thread.start();
   }
 
@@ -93,12 +94,12 @@ final class Arrivals implements AutoCloseable {
     Wait.require("a new consumer", GENEROUS, () -> !rewinding);
   }
 
-  Optional<Instant> timeOf(UUID id) {
+  public Optional<Instant> timeOf(UUID id) {
     return Optional.ofNullable(times.get(id));
   }
 
   /** The first record of each event, in the order of arrival. */
-  List<Seen> firsts() {
+  public List<Seen> firsts() {
     return List.copyOf(firsts);
   }
 

@@ -3,6 +3,7 @@ package org.outboxconnect.it.failure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -11,7 +12,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 
 /** Writes transactions of a few events at a steady rate. On a thread of its own. */
-final class SteadyWriter implements AutoCloseable {
+public final class SteadyWriter implements AutoCloseable {
 
   private static final int AGGREGATES = 20;
   private static final int EVENTS = 10; // of a transaction
@@ -19,15 +20,24 @@ final class SteadyWriter implements AutoCloseable {
   private final Connection service;
   private final String aggregateType;
   private final long pauseNanos;
-  private final OutboxWriter writer = OutboxWriter.builder().build();
-  private final List<UUID> committed = new ArrayList<>();
+  private final Outbox outbox;
+  private final List<Commit> committed = new ArrayList<>();
   private final Thread thread = new Thread(this::run, "steady-writer");
   private final long start = System.nanoTime();
   private volatile boolean closing;
   private volatile boolean paused;
   private volatile Exception failure;
 
-  private SteadyWriter(Connection service, String aggregateType, int perSecond) {
+  /** Adds events to the open transaction. */
+  public interface Outbox {
+    void append(Connection service, List<OutboxEvent> events) throws SQLException;
+  }
+
+  /** An event, and the time at which its commit returned. */
+  record Commit(Written event, Instant at) {}
+
+  private SteadyWriter(Connection service, Outbox outbox, String aggregateType, int perSecond) {
+    this.outbox = outbox;
     this.service = service;
     this.aggregateType = aggregateType;
     this.pauseNanos = EVENTS * Duration.ofSeconds(1).toNanos() / perSecond;
@@ -39,7 +49,13 @@ final class SteadyWriter implements AutoCloseable {
    * @param service closed by this writer
    */
   static SteadyWriter start(Connection service, String aggregateType, int perSecond) {
-    SteadyWriter writer = new SteadyWriter(service, aggregateType, perSecond);
+    return start(service, OutboxWriter.builder().build()::appendAll, aggregateType, perSecond);
+  }
+
+  /** The same for any outbox. */
+  static SteadyWriter start(
+      Connection service, Outbox outbox, String aggregateType, int perSecond) {
+    SteadyWriter writer = new SteadyWriter(service, outbox, aggregateType, perSecond);
     writer.thread.start();
     return writer;
   }
@@ -68,10 +84,14 @@ final class SteadyWriter implements AutoCloseable {
               "Counted",
               "{\"n\": %d}".formatted(number)));
     }
-    writer.appendAll(service, events);
+    outbox.append(service, events);
     service.commit();
+    Instant now = Instant.now();
     synchronized (this) {
-      events.forEach(event -> committed.add(event.id()));
+      for (OutboxEvent event : events) {
+        Aggregate aggregate = new Aggregate(aggregateType, event.aggregateId());
+        committed.add(new Commit(new Written(event.id(), aggregate), now));
+      }
     }
   }
 
@@ -98,7 +118,12 @@ final class SteadyWriter implements AutoCloseable {
   }
 
   synchronized List<UUID> committed() {
-    return List.copyOf(committed);
+    return committed.stream().map(commit -> commit.event().id()).toList();
+  }
+
+  /** The commits in their order, without this many earlier ones. */
+  synchronized List<Commit> commitsAfter(int earlier) {
+    return List.copyOf(committed.subList(earlier, committed.size()));
   }
 
   /** Events per second since the start. */
