@@ -37,7 +37,7 @@ final class Database implements AutoCloseable {
       """
           .formatted(CdcPipeline.SERVICE, CdcPipeline.RELAY, DEBEZIUM_ROLE, PASSWORD);
 
-  private static final String DEBEZIUM_OUTBOX =
+  static final String DEBEZIUM_OUTBOX =
       """
       CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL,
         aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload jsonb);
