@@ -25,6 +25,10 @@ final class ConnectRelay implements Relay {
         database.configure(ConnectorFile.read(preset).secretsFolder(stack.secretsFolder()));
   }
 
+  String name() {
+    return connector.name();
+  }
+
   @Override
   public void create(Deadline deadline) {
     rest.create(connector);
@@ -37,7 +41,7 @@ final class ConnectRelay implements Relay {
   }
 
   @Override
-  public void restart() {
+  public void recover(Deadline deadline) {
     stack.connect().worker(0).start();
   }
 

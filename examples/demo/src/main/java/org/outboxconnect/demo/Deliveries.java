@@ -40,14 +40,14 @@ final class Deliveries {
   }
 
   /**
-   * The relay is dead and the topic ends here: what lies behind comes from the restarted one.
-   * Records that were already in Kafka when the worker died don't end an outage.
+   * The relay is dead and the topic ends here: what lies behind comes from its successor. Records
+   * that were already in Kafka when the worker died don't end an outage.
    */
   void relayRestarts(Map<TopicPartition, Long> end) {
     endAtRestart = Map.copyOf(end);
   }
 
-  /** When the first record of the restarted relay was read, by {@link System#nanoTime()}. */
+  /** When the first record of the relay's successor was read, by {@link System#nanoTime()}. */
   OptionalLong afterRestartNanos() {
     return afterRestartNanos == NONE ? OptionalLong.empty() : OptionalLong.of(afterRestartNanos);
   }

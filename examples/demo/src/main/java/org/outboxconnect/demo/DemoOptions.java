@@ -21,7 +21,8 @@ import picocli.CommandLine.ParameterException;
     usageHelpWidth = 90,
     description = {
       "Writes orders and their events to PostgreSQL, relays them to Kafka through a Kafka Connect"
-          + " worker, kills that worker half-way, and counts what arrived.",
+          + " worker, kills that worker half-way, and counts what arrived. A standby task on a second"
+          + " worker takes over. With --one-table or polling, the killed process starts again.",
       ""
     },
     footer = {
@@ -29,7 +30,7 @@ import picocli.CommandLine.ParameterException;
       "The last line on stdout is the result; progress and errors go to stderr:",
       "  RESULT written=N delivered=N applied=N lost=N duplicates_applied=N out_of_order=N",
       "  (continued) outbox_rows=N redelivered=N outage_ms=N p50_ms=N.N p99_ms=N.N",
-      "outage_ms runs from the kill to the first record of the restarted worker, or until it",
+      "outage_ms runs from the kill to the first record of the relay's successor, or until it",
       "has none to send. p50_ms and p99_ms run from the return of the commit to the return of",
       "the poll. They cover the last fifth of the events, which is written at --rate once the",
       "pipeline has no backlog. They include waiting for the consumer, which commits to its",
@@ -185,6 +186,11 @@ final class DemoOptions {
 
   boolean kill() {
     return !noKill;
+  }
+
+  /** Whether a standby task on a second worker replaces the killed one. */
+  boolean showsTakeover() {
+    return kill() && relay() == RelayKind.CDC && !oneTable;
   }
 
   boolean keepRunning() {

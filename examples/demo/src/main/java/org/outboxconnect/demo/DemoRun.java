@@ -90,10 +90,7 @@ final class DemoRun {
   private Result run(EmbeddedStack stack, Shop database) {
     String bootstrapServers = stack.broker().bootstrapServers();
     int batch = Math.max(1, Math.min(LARGEST_BATCH, options.events() / BATCHES_AT_LEAST));
-    Relay relay =
-        options.relay() == RelayKind.EMBEDDED
-            ? new EmbeddedRelay(stack, database)
-            : new ConnectRelay(stack, database, DemoStack.connector(options));
+    Relay relay = relay(stack, database);
     try (OrderTopic topic = new OrderTopic(bootstrapServers);
         OrderWriter writer = new OrderWriter(database, outbox(database), parts, counters);
         OrderConsumer consumer =
@@ -114,6 +111,16 @@ final class DemoRun {
     }
   }
 
+  private Relay relay(EmbeddedStack stack, Shop database) {
+    if (options.relay() == RelayKind.EMBEDDED) {
+      return new EmbeddedRelay(stack, database);
+    }
+    ConnectRelay connector = new ConnectRelay(stack, database, DemoStack.connector(options));
+    return options.showsTakeover()
+        ? new StandbyRelay(connector, stack.connect(), database)
+        : connector;
+  }
+
   private OutboxWriter outbox(Shop database) {
     OutboxWriter.Builder builder =
         OutboxWriter.builder().table(database.outboxTable()).mode(options.mode());
@@ -128,7 +135,8 @@ final class DemoRun {
   }
 
   private void createConnector(Relay relay, OrderTopic topic) {
-    progress.phase("starting the relay");
+    progress.phase(
+        options.showsTakeover() ? "starting the relay and a second worker" : "starting the relay");
     relay.create(deadline);
     progress.phase("waiting for the first event");
     deadline.await("topic " + OrderTopic.NAME, LOOK, topic::exists);
@@ -165,8 +173,16 @@ final class DemoRun {
       return Duration.ZERO;
     }
     KillMoment moment = new KillMoment(options.events());
-    return new Outage(moment, counters, consumer.deliveries(), topic)
-        .make(relay, () -> isNothingLeft(database), deadline);
+    Duration outage =
+        new Outage(moment, counters, consumer.deliveries(), topic)
+            .make(relay, () -> isNothingLeft(database), deadline);
+    progress.phase(describeOutage(outage.toMillis()));
+    return outage;
+  }
+
+  private String describeOutage(long millis) {
+    String successor = options.showsTakeover() ? "standby task" : "restarted relay";
+    return "the %s took over %d ms after the kill".formatted(successor, millis);
   }
 
   /**
@@ -224,6 +240,9 @@ final class DemoRun {
   private ExitCode report(Result result, Shop database) {
     Verdict verdict = Verdict.of(options.mode(), result, database.uncommitted());
     verdict.broken().forEach(sentence -> err.println("GUARANTEE VIOLATED. " + sentence));
+    if (options.kill()) {
+      err.println("Outage: " + describeOutage(result.outageMs()));
+    }
     err.println(counters.latencies().summary());
     out.println(result.line());
     out.flush();

@@ -48,7 +48,7 @@ final class EmbeddedRelay implements Relay {
 
   @Override
   public void create(Deadline deadline) {
-    restart();
+    start();
     deadline.await("the relay to connect", POLL, database::relayConnected);
   }
 
@@ -58,7 +58,11 @@ final class EmbeddedRelay implements Relay {
   }
 
   @Override
-  public void restart() {
+  public void recover(Deadline deadline) {
+    start();
+  }
+
+  private void start() {
     List<String> login = database.relayLogin().isEmpty() ? List.of("", "") : database.relayLogin();
     List<String> arguments =
         new ArrayList<>(
@@ -86,6 +90,6 @@ final class EmbeddedRelay implements Relay {
 
   @Override
   public void resume() {
-    restart();
+    start();
   }
 }

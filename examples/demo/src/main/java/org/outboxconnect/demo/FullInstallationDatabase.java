@@ -3,6 +3,7 @@ package org.outboxconnect.demo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.OptionalInt;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -58,6 +59,15 @@ final class FullInstallationDatabase extends PostgresDemoDatabase {
   @Override
   boolean isSettled() {
     return query("SELECT count(*) FROM outbox_connect.outbox WHERE published_at IS NULL") == 0;
+  }
+
+  @Override
+  OptionalInt taskInRole(String role) {
+    long task =
+        query(
+            "SELECT coalesce(min(split_part(application_name, ' ', 2)), '-1') FROM pg_stat_activity WHERE application_name LIKE 'outbox-%s %%'"
+                .formatted(role));
+    return task < 0 ? OptionalInt.empty() : OptionalInt.of((int) task);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.connect.ConnectWorker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** {@code --keep-running}: prints the addresses and commands to try, and waits for Ctrl-C. */
@@ -51,7 +52,7 @@ final class KeepRunning {
             DemoDatabase.SERVICE,
             DemoStack.PASSWORD,
             bootstrapServers,
-            options.relay() == RelayKind.EMBEDDED ? "none" : stack.connect().worker(0).restUrl(),
+            options.relay() == RelayKind.EMBEDDED ? "none" : restUrl(stack),
             shellWord(java.toString()) + " " + shellWord("@" + arguments),
             options.oneTable()
                 ? oneTableWrite(options.mode())
@@ -65,6 +66,15 @@ final class KeepRunning {
       // The flag stays cleared, because stopping the stack waits for processes.
       Files.delete(arguments);
     }
+  }
+
+  /** The address of a worker that has not been killed. */
+  private static String restUrl(EmbeddedStack stack) {
+    return stack.connect().workers().stream()
+        .filter(ConnectWorker::alive)
+        .findFirst()
+        .orElseThrow()
+        .restUrl();
   }
 
   private static String superuserUrl(PostgresServer server) {

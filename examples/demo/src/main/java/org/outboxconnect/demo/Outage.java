@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 
-/** Kills the worker at the right moment, starts it again and takes the time that nothing came. */
+/** Kills the relay at the right moment, and takes the time until its successor delivers. */
 final class Outage {
 
   private static final Duration LOOK = Duration.ofNanos(500_000);
@@ -24,11 +24,11 @@ final class Outage {
   }
 
   /**
-   * Waits for the moment, kills, starts again and returns when the first record of the restarted
-   * worker has been read.
+   * Waits for the moment, kills, and returns when the first record of the successor has been read.
+   * That is the standby task, or the restarted process.
    *
-   * @param isNothingLeft whether the restarted worker has nothing to send, not even a repeat: the
-   *     dead one had marked all as published
+   * @param isNothingLeft whether the successor has nothing to send, not even a repeat: the dead one
+   *     had marked all as published
    * @return from the kill to that record's poll, or to the moment at which nothing was left
    * @throws DemoException if the moment was missed or time ran out
    */
@@ -36,16 +36,15 @@ final class Outage {
     deadline.await("the moment to kill the worker", LOOK, this::isNow);
     long killNanos = System.nanoTime();
     relay.kill();
-    // Nobody can produce now, so whatever lies behind this end comes from the new process.
+    // The killed process sends no more, so whatever lies behind this end comes from its successor.
     Map<TopicPartition, Long> end = topic.end();
     deliveries.relayRestarts(end);
-    counters.progress().phase("relay killed, starting it again");
-    relay.restart();
+    counters.progress().phase("relay killed, waiting for its successor");
+    relay.recover(deadline);
     deadline.await(
-        "the first record of the restarted worker",
+        "the first record after the kill",
         Duration.ofMillis(20),
         () -> deliveries.afterRestartNanos().isPresent() || isNothingLeft.getAsBoolean());
-    counters.progress().phase("relay is back");
     long firstNanos = deliveries.afterRestartNanos().orElseGet(System::nanoTime);
     return Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(firstNanos - killNanos));
   }

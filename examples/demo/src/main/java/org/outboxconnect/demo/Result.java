@@ -13,7 +13,7 @@ import java.util.Locale;
  * @param outOfOrder effects whose per-order counter is below one applied before
  * @param outboxRows rows left in the outbox table
  * @param redelivered records minus distinct ids
- * @param outageMs from the kill to the first record that the restarted worker produced and the
+ * @param outageMs from the kill to the first record that the relay's successor produced and the
  *     consumer read, or until it had none to send; 0 without a kill
  * @param p50Ms median of return of commit to return of poll, in milliseconds
  * @param p99Ms 99th percentile of the same

@@ -3,6 +3,7 @@ package org.outboxconnect.demo;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxEvent;
@@ -51,6 +52,11 @@ abstract class Shop {
 
   /** Whether the relay has a session. */
   abstract boolean relayConnected();
+
+  /** The number of the CDC task that is the {@code reader} or the {@code standby}, if one is. */
+  OptionalInt taskInRole(String role) {
+    return OptionalInt.empty();
+  }
 
   /** False while the relay still has to delete or mark rows that the verdict counts. */
   boolean isSettled() {

@@ -36,8 +36,7 @@ class DemoIT {
   void should_deliver_when_the_oldest_worker_is_killed() throws Exception {
     RunDemo run = assertGoodRun(0, "--connect-version", "3.7");
 
-    // No worker restarts within a second: a smaller figure would come from the killed one.
-    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+    assertTakeover(run);
     assertThat(run.err()).contains("outbox_write(");
   }
 
@@ -45,7 +44,7 @@ class DemoIT {
   void should_deliver_from_one_table_when_the_worker_is_killed() throws Exception {
     RunDemo run = assertGoodRun(0, DemoIT::assertOnlyOneTableSetup, "--one-table");
 
-    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+    assertRestart(run);
   }
 
   @Test
@@ -84,7 +83,7 @@ class DemoIT {
   @Test
   @Tag("soak")
   void should_deliver_and_keep_retained_events_when_the_relay_polls() throws Exception {
-    assertThat(assertGoodRun(1000, "--relay", "polling").count("outage_ms")).isGreaterThan(1000);
+    assertRestart(assertGoodRun(1000, "--relay", "polling"));
   }
 
   @Test
@@ -104,7 +103,24 @@ class DemoIT {
     int retained = relay.equals("polling") ? 1000 : 0;
     RunDemo run = assertGoodRun(retained, "--connect-version", connectVersion, "--relay", relay);
 
+    if (relay.equals("cdc")) {
+      assertTakeover(run);
+    } else {
+      assertRestart(run);
+    }
+  }
+
+  /** Connect itself needs ten seconds to notice the kill. */
+  private static void assertTakeover(RunDemo run) {
+    assertThat(run.count("outage_ms")).isBetween(1L, 9_999L);
+    assertThat(run.err())
+        .contains("the standby task took over %d ms".formatted(run.count("outage_ms")));
+  }
+
+  /** No worker restarts within a second: a smaller figure would come from the killed one. */
+  private static void assertRestart(RunDemo run) {
     assertThat(run.count("outage_ms")).isGreaterThan(1000);
+    assertThat(run.err()).contains("the restarted relay took over");
   }
 
   /** The store contract runs the connector on MySQL and MariaDB only. */
