@@ -101,7 +101,11 @@ public final class DoctorCommand extends Subcommand {
         () -> {
           connectors.addAll(cluster.all());
           relays.addAll(new RelayChecks(context, report).run(outboxes, connectors, hasRegistry));
-          relays.forEach(relay -> store.checkState(relay.connector()));
+          for (Relay relay : relays) {
+            store.checkState(relay.connector());
+            new WorkerChecks(context, report)
+                .roles(relay.connector(), store.taskRoles(relay.connector()));
+          }
         });
   }
 

@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.sql.SQLException;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
@@ -8,6 +9,7 @@ import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.ConnectorRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.TaskRole;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Cluster;
 import org.outboxconnect.operations.internal.server.Snapshot;
@@ -75,6 +77,13 @@ final class StoreChecks {
         found.rule().equals(Condition.EVENTS_PARKED.rule()) ? RuleList.EVENTS_PARKED : found.rule();
     return new Finding(
         found.isError(), rule, found.subject(), found.problem(), found.impact(), found.fix());
+  }
+
+  /** The roles of a connector's connected tasks; empty if the database was not read. */
+  Map<Integer, TaskRole> taskRoles(Connector connector) {
+    return snapshot == null || !snapshot.covers(connector)
+        ? Map.of()
+        : snapshot.sample().taskRoles(connector.model().slot());
   }
 
   /** Applies the rule about a connector's state, unless it was applied with its outbox. */

@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.doctor;
 
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
@@ -9,6 +10,7 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
+import org.outboxconnect.diagnosis.internal.sample.TaskRole;
 import org.outboxconnect.operations.internal.cli.Context;
 
 /** Checks that another Connect worker can take over from the one that runs a relay. */
@@ -65,6 +67,26 @@ record WorkerChecks(Context context, Report report) {
           "tasks-on-one-worker",
           "%s: %s, and no other worker is known. That does no harm, but the standby fails with the reader. [Hint: for a fast takeover, start a second worker (%s)]"
               .formatted(subject, problem, GUIDE));
+    }
+  }
+
+  /** Says which task reads, and warns if no other task could take its place. */
+  void roles(Connector connector, Map<Integer, TaskRole> roles) {
+    String subject = Relay.subject(connector);
+    for (Task task : connector.tasks()) {
+      if (roles.get(task.id()) == TaskRole.READER) {
+        context
+            .output()
+            .message(
+                "Task %d of %s reads, on worker [%s]."
+                    .formatted(task.id(), subject, task.worker()));
+      }
+    }
+    if (roles.containsValue(TaskRole.READER) && !roles.containsValue(TaskRole.STANDBY)) {
+      report.advise(
+          "no-standby-task",
+          "%s: The standby task is not connected, so nothing would take over from the reader. [Hint: start any worker that is down; Connect returns its task after scheduled.rebalance.max.delay.ms (%s)]"
+              .formatted(subject, GUIDE));
     }
   }
 

@@ -81,7 +81,9 @@ class StandbyTaskIT {
       assertThat(watcher.run("status").text())
           .contains("outbox (RUNNING)", "task 1 (reader)")
           .doesNotContain("task 0", "connector-not-running");
-      assertThat(ctl.run("doctor").text()).doesNotContain("connector-not-running");
+      assertThat(ctl.run("doctor").text())
+          .contains("Task 1 of connector outbox reads", "The standby task is not connected")
+          .doesNotContain("connector-not-running");
       ctl.run("recover", "--yes").exits(0);
       assertThat(
               ctl.run("uninstall", "--yes", "--discard-undelivered", "--timeout=1s").exits(1).err())
