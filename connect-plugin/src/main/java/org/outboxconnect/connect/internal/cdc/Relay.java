@@ -193,7 +193,10 @@ final class Relay {
       throw error;
     }
     String message = String.valueOf(error.getMessage());
-    if (!message.equals(lastFailure)) {
+    if (services.progress().isTakingOver && Failures.isInUse(failure) && lastFailure.isEmpty()) {
+      LOG.info("Waiting for PostgreSQL to end the previous reader of slot [{}]", config.slot());
+      lastFailure = message;
+    } else if (!message.equals(lastFailure)) {
       Throwable unexplained = isTransient || error instanceof Problem.Blocked ? null : failure;
       LOG.warn("Reconnecting to %s. %s".formatted(config.address(), message), unexplained);
       lastFailure = message;
