@@ -282,6 +282,8 @@ public final class PostgresSession implements StoreSession {
     try {
       SessionOptions.apply(
           second, store.settings.sessionTimeout(), Endpoint.APPLICATION + "-marker");
+      // The session's next commit flushes these marks too, so waiting here would only add a flush.
+      Queries.execute(second, "SET synchronous_commit = off");
     } catch (SQLException e) {
       Jdbc.close(second);
       throw Problem.failureOf(e);
