@@ -2,7 +2,6 @@ package org.outboxconnect.connect.internal.cdc.change;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.debezium.transforms.tracing.ActivateTracingSpan;
 import java.util.Map;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
@@ -27,6 +26,9 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
  */
 final class FinishedRecords {
 
+  /** EventRouter creates spans if this class is present. */
+  private static final String OPEN_TELEMETRY = "/io/opentelemetry/api/GlobalOpenTelemetry.class";
+
   private final EventSettings settings;
   private final HeaderSelection selection;
   private final Map<String, String> partition;
@@ -45,9 +47,8 @@ final class FinishedRecords {
   /** Returns null if the connector's SMTs or converters could give other bytes. */
   static @Nullable FinishedRecords of(CdcConfig config, EventSettings settings) {
     Chain chain = new Chain(config.given());
-    return chain.isPackaged() && !ActivateTracingSpan.isOpenTelemetryAvailable()
-        ? new FinishedRecords(config, settings, chain)
-        : null;
+    boolean mayTrace = FinishedRecords.class.getResource(OPEN_TELEMETRY) != null;
+    return chain.isPackaged() && !mayTrace ? new FinishedRecords(config, settings, chain) : null;
   }
 
   /**
