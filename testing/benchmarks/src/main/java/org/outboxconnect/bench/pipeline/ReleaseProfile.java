@@ -1,5 +1,6 @@
 package org.outboxconnect.bench.pipeline;
 
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
@@ -18,7 +19,8 @@ public final class ReleaseProfile {
 
   /** Each side has servers of its own, so the other one only idles during a turn. */
   public static void print(Path root, int pairs) throws Exception {
-    try (Contenders contenders = new Contenders(root, Map.of(), System.err)) {
+    PrintStream progress = System.err;
+    try (Contenders contenders = new Contenders(root, Map.of(), progress)) {
       contenders.measure(
           Contender.OURS,
           ours ->

@@ -101,6 +101,7 @@ final class StoredRow implements OutboxRow {
   }
 
   @Override
+  @SuppressWarnings("EnumOrdinal") // The array is built from Column.values().
   public @Nullable String nullableText(Column column) {
     return (String) values[table.layout().places[column.ordinal()]];
   }
