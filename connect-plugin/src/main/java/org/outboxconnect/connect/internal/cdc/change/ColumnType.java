@@ -187,11 +187,12 @@ public enum ColumnType {
       case SMALLINT -> row.getShort(start);
       case INTEGER -> row.getInt(start);
       case BIGINT -> row.getLong(start);
-      case BYTEA -> Arrays.copyOfRange(row.array(), start, end);
+      case BYTEA ->
+          Arrays.copyOfRange(row.array(), row.arrayOffset() + start, row.arrayOffset() + end);
     };
   }
 
   private static String text(ByteBuffer row, int start, int end) {
-    return new String(row.array(), start, end - start, StandardCharsets.UTF_8);
+    return new String(row.array(), row.arrayOffset() + start, end - start, StandardCharsets.UTF_8);
   }
 }

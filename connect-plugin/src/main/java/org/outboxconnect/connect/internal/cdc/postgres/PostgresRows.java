@@ -86,8 +86,10 @@ final class PostgresRows {
     List<Stored> rows = new ArrayList<>(page.rows().size());
     for (ByteBuffer row : page.rows()) {
       long position = CopiedRows.position(row);
-      if (Boolean.TRUE.equals(ColumnType.BOOLEAN.read(row))) {
-        reader.hasUnflushedRows |= !Boolean.TRUE.equals(ColumnType.BOOLEAN.read(row));
+      Object isWanted = ColumnType.BOOLEAN.read(row);
+      Object isFlushed = ColumnType.BOOLEAN.read(row);
+      if (Boolean.TRUE.equals(isWanted)) {
+        reader.hasUnflushedRows |= !Boolean.TRUE.equals(isFlushed);
         rows.add(new Stored(reader.eventOf(row, offset), position));
       }
     }
