@@ -5,8 +5,7 @@
   <!--
     No parent, on purpose: its managed versions would replace what Kafka ships, and its rules
     (convergence, duplicate classes) would judge Kafka's own dependencies. The class paths below are to
-    be what a user's worker and broker run on. See
-    docs/development/rationale.md#why-do-the-runtimes-of-broker-and-workers-have-no-parent-pom.
+    be what a user's worker and broker run on.
   -->
   <groupId>org.outboxconnect</groupId>
   <artifactId>outbox-runtimes</artifactId>

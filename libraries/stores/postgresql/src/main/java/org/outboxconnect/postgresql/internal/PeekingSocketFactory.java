@@ -14,7 +14,7 @@ import javax.net.SocketFactory;
  * called a <i>peek</i>. pgjdbc peeks with a read that times out after one millisecond. On a normal
  * socket, that wait would delay every notification and every batch of events. These sockets answer
  * a peek at once. If the peek has found nothing, the thread can wait for data with {@link
- * #awaitBytes}. See docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
+ * #awaitBytes}.
  */
 public final class PeekingSocketFactory extends SocketFactory {
 
