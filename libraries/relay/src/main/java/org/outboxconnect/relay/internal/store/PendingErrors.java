@@ -1,7 +1,9 @@
 package org.outboxconnect.relay.internal.store;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +28,15 @@ public class PendingErrors {
    */
   private static final int MAX_NAMES = 1_000;
 
+  /** How the report of a parked event begins. The monitor raises no publish error for it. */
+  private static final String PARKED = "Parked event [";
+
+  /** How long an error is assumed to last. A relay reports a lasting error again before then. */
+  private static final Duration STANDING = Duration.ofMinutes(2);
+
+  /** An error other than the report of a parked event. */
+  private record Failure(String cause, long nanos) {}
+
   /** The numbers of publish errors and quarantined events, with the cause of the last error. */
   public record Counts(int errors, String cause, int quarantined) {
     Counts plus(Counts later) {
@@ -45,11 +56,36 @@ public class PendingErrors {
   }
 
   private final Map<String, Counts> pending = new ConcurrentHashMap<>();
+  private final LongSupplier nanos;
+  private volatile @Nullable Failure lastFailure;
   private boolean isFailing;
 
-  /** Counts a publish error. The cause must contain neither a payload nor a secret. */
+  /** Creates an instance without counts. */
+  public PendingErrors() {
+    this(System::nanoTime);
+  }
+
+  PendingErrors(LongSupplier nanos) {
+    this.nanos = nanos;
+  }
+
+  /**
+   * Counts a publish error. The cause must contain neither a payload nor a secret.
+   *
+   * <p>The report of a parked event is counted with the cause of a recent other error, if there is
+   * one. The status keeps only one cause, so a stream of invalid events would otherwise hide an
+   * error that still stands, such as a denied topic.
+   */
   public void error(String cause) {
-    pending.merge(OWN, new Counts(1, cause, 0), Counts::plus);
+    long now = nanos.getAsLong();
+    Failure failure = lastFailure;
+    String shown = cause;
+    if (!cause.startsWith(PARKED)) {
+      lastFailure = new Failure(cause, now);
+    } else if (failure != null && now - failure.nanos < STANDING.toNanos()) {
+      shown = failure.cause;
+    }
+    pending.merge(OWN, new Counts(1, shown, 0), Counts::plus);
   }
 
   /** Counts a quarantined event of the table {@code schema.table}, or of an unknown table. */
