@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -99,7 +100,7 @@ class DiscoveryIT {
   @Test
   void should_read_the_table_without_heartbeats_and_be_unknown_without_privilege()
       throws Exception {
-    assertThat(check(poll()).line()).startsWith("OK").contains("No event is waiting");
+    assertThat(check(pollWithoutLag()).line()).startsWith("OK").contains("No event is waiting");
     sql(
         APPEND.formatted("o-1", "NULL"),
         "UPDATE outbox SET created_at = now() - interval '11 minutes'");
@@ -487,6 +488,23 @@ class DiscoveryIT {
           "a poll", Duration.ofSeconds(30), () -> monitor.board().get().servers().get(0).isUp());
       return monitor.board().get();
     }
+  }
+
+  /**
+   * A first poll that has found the slot at the end of the WAL. The server writes WAL by itself,
+   * and without heartbeats, a monitor cannot tell whether unconfirmed WAL contains events.
+   */
+  private static MonitorStatus pollWithoutLag() {
+    AtomicReference<MonitorStatus> status = new AtomicReference<>();
+    Wait.require(
+        "a slot without lag",
+        Duration.ofSeconds(30),
+        () -> {
+          sql("CHECKPOINT", "SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
+          status.set(poll());
+          return Duration.ZERO.equals(status.get().slots().getFirst().assessment().lag());
+        });
+    return status.get();
   }
 
   private static MonitorStatus await(Monitor monitor, Condition kind) {
