@@ -19,6 +19,11 @@ import org.outboxconnect.storeadmin.internal.InboxAdmin;
 record ConsumerInbox(
     String consumer, String url, List<String> topics, InboxAdmin admin, AppliedMessages messages) {
 
+  /** The default name of an {@code InboxConsumer}'s dead-letter topic. */
+  String deadLetterTopic() {
+    return consumer + ".dead-letters";
+  }
+
   /** Returns when the consumer has applied a record under one of these IDs. */
   Optional<Step> applied(List<UUID> ids) {
     return messages

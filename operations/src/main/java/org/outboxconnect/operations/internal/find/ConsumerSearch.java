@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.find;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,28 @@ import org.outboxconnect.operations.internal.cli.Context;
  */
 final class ConsumerSearch {
 
+  /**
+   * Copies that a consumer applies once, under the same IDs.
+   *
+   * @param replay the replay that names the consumer
+   * @param reuse the first of the copies that it has dead-lettered for a reused event ID
+   */
+  private record Delivery(Optional<String> replay, Optional<Copy> reuse) {}
+
+  /** What a consumer has done with the copies of one delivery. */
+  private record Outcome(Step step, List<Copy> copies) {
+
+    /** Whether this delivery has applied the event after the other had not. */
+    boolean resolves(Outcome other) {
+      Copy first = other.copies.getFirst();
+      return step.state() == Step.State.APPLIED
+          && other.step.state().needsAttention()
+          && copies.getFirst().repeats(first)
+          && other.copies.stream()
+              .allMatch(copy -> copy.topic().equals(first.topic()) && copy.matches(first));
+    }
+  }
+
   private final Context context;
   private final Inboxes inboxes;
   private final KafkaSearch kafka;
@@ -32,20 +55,34 @@ final class ConsumerSearch {
     this.coverage = coverage;
   }
 
-  /**
-   * Adds the consumers' steps to the trails. It reads the offsets first, because a consumer commits
-   * its offset only after it has applied or moved the record.
-   */
+  /** Adds the consumers' steps to the trails. After a failure, it also looks for later replays. */
   void follow(List<Trail> trails) {
+    followCopies(trails);
+    for (Trail trail : trails) {
+      if (trail.atConsumers.stream().anyMatch(step -> step.state().isFailure())
+          && kafka.readLaterCopies(trail)) {
+        trail.atConsumers.clear();
+        followCopies(List.of(trail));
+      }
+    }
+  }
+
+  /**
+   * Reads the offsets first, because a consumer commits its offset only after it has applied or
+   * moved the record.
+   */
+  private void followCopies(List<Trail> trails) {
     List<Copy> copies = trails.stream().flatMap(trail -> trail.copies.stream()).toList();
     if (!copies.isEmpty()) {
       Set<String> topics = copies.stream().map(Copy::topic).collect(Collectors.toSet());
       coverage.attempt("The consumer groups", () -> groups.read(context.kafka().admin(), topics));
-      coverage.attempt(
-          "The listeners' retry and dead-letter topics",
-          () -> failures.read(context, coverage, kafka.visibleTopics(), copies));
     }
     List<ConsumerInbox> consumers = inboxes.consumers();
+    if (!copies.isEmpty()) {
+      coverage.attempt(
+          "The listeners' retry and dead-letter topics",
+          () -> failures.read(context, coverage, kafka.visibleTopics(), consumers, copies));
+    }
     for (ConsumerInbox inbox : consumers) {
       coverage.attempt(
           "The inbox of " + inbox.url(), () -> trails.forEach(trail -> follow(trail, inbox)));
@@ -61,16 +98,49 @@ final class ConsumerSearch {
       inbox.stepUnder(ids).ifPresent(trail.atConsumers::add);
       return;
     }
-    // A replay for this consumer is applied under IDs of its own, so it gets a step of its own.
-    Map<Optional<String>, List<Copy>> deliveries =
+    Map<Delivery, List<Copy>> deliveries = new LinkedHashMap<>();
+    for (Copy copy : trail.copies) {
+      deliveries
+          .computeIfAbsent(deliveryOf(consumer, copy, trail), _ -> new ArrayList<>())
+          .add(copy);
+    }
+    List<Outcome> outcomes = new ArrayList<>();
+    deliveries.forEach((delivery, copies) -> {
+      for (Step step :
+          delivery.reuse().isPresent()
+              ? List.of(stepOfReuse(inbox, copies))
+              : stepsOf(inbox, copies)) {
+        outcomes.add(
+            new Outcome(
+                delivery.replay().map(id -> step.about("replay " + id)).orElse(step), copies));
+      }
+    });
+    outcomes.stream()
+        .filter(outcome -> outcomes.stream().noneMatch(later -> later.resolves(outcome)))
+        .forEach(outcome -> trail.atConsumers.add(outcome.step()));
+  }
+
+  private Delivery deliveryOf(String consumer, Copy copy, Trail trail) {
+    Optional<String> replay = copy.replayFor(consumer);
+    return new Delivery(
+        replay,
         trail.copies.stream()
-            .collect(
-                Collectors.groupingBy(
-                    copy -> copy.replayFor(consumer), LinkedHashMap::new, Collectors.toList()));
-    deliveries.forEach((replay, copies) ->
-        stepsOf(inbox, copies).stream()
-            .map(step -> replay.map(id -> step.about("replay " + id)).orElse(step))
-            .forEach(trail.atConsumers::add));
+            .filter(other -> other.matches(copy) && other.replayFor(consumer).equals(replay))
+            .filter(other -> failures.isReuse(consumer, other))
+            .findFirst());
+  }
+
+  /** The row of a reused event ID belongs to another record, so it proves nothing about these. */
+  private static Step stepOfReuse(ConsumerInbox inbox, List<Copy> copies) {
+    String consumer = inbox.consumer();
+    List<UUID> ids = copies.stream().flatMap(copy -> copy.reusedIdsOf(consumer).stream()).toList();
+    String why =
+        "record %s became a dead letter because another record has its event ID, and no row shows a redrive. It may have been discarded"
+            .formatted(copies.getFirst().position());
+    return inbox
+        .deadLetter(ids.stream().map(UUID::toString))
+        .or(() -> inbox.applied(ids))
+        .orElse(unknown(consumer, why));
   }
 
   /** Returns what a consumer has done with these copies; empty if it is not known to read them. */
@@ -81,7 +151,7 @@ final class ConsumerSearch {
     Stream<String> names =
         Stream.of(
                 ids.stream(),
-                copies.stream().flatMap(copy -> copy.reusedIds().stream()),
+                copies.stream().flatMap(copy -> copy.reusedIdsOf(consumer).stream()),
                 copies.stream().map(Copy::position))
             .flatMap(each -> each.map(Object::toString));
     // Look for a dead letter first, because a redrive replaces it with a row of the inbox.
@@ -95,12 +165,21 @@ final class ConsumerSearch {
         failed.filter(step -> step.state() == Step.State.DEAD_LETTER && step.isAfter(applied));
     if (later.filter(step -> String.valueOf(step.detail()).startsWith("reused_id")).isPresent()) {
       return List.of(later.get());
-    } else if (inbox.applied(ids.stream().map(RecordIds::reuseMarkOf).toList()).isPresent()) {
+    } else if (hasSeveralEvents(copies)
+        || inbox.applied(ids.stream().map(RecordIds::reuseMarkOf).toList()).isPresent()) {
       String why =
-          "records with several keys or types have this ID, and it has applied only one of them";
+          "records with several keys or types have this ID, and the inbox does not show which of them it has applied";
       return Stream.concat(Stream.of(unknown(consumer, why)), later.stream()).toList();
     }
     return Stream.concat(Stream.of(applied), later.stream()).toList();
+  }
+
+  /** Whether copies in one topic differ in their keys or types. */
+  private static boolean hasSeveralEvents(List<Copy> copies) {
+    return copies.stream()
+        .anyMatch(one ->
+            copies.stream()
+                .anyMatch(other -> one.topic().equals(other.topic()) && !one.matches(other)));
   }
 
   private Optional<Step> stepWithoutRow(ConsumerInbox inbox, List<Copy> copies) {

@@ -6,9 +6,11 @@ import static java.util.Objects.requireNonNullElse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -23,19 +25,19 @@ import org.outboxconnect.contract.internal.HeaderNames;
 /**
  * One record of an event in Kafka.
  *
+ * @param key the record's key in hexadecimal digits
  * @param replay the record's replay headers; empty unless a replay has sent it
  * @param inboxIds the IDs under which an inbox can know the record, apart from a replay
- * @param reusedIds the IDs that its dead letter gets if a record with another key or type has the
- *     same event ID
  */
 record Copy(
     String topic,
     int partition,
     long offset,
     Instant time,
+    @Nullable String key,
+    @Nullable String type,
     Map<String, String> replay,
-    List<UUID> inboxIds,
-    List<UUID> reusedIds) {
+    List<UUID> inboxIds) {
 
   static Copy of(ConsumerRecord<byte[], byte[]> record) {
     Headers headers = record.headers();
@@ -51,15 +53,15 @@ record Copy(
             RecordIds.ofEvent(record.topic(), headers),
             RecordIds.ofPosition(
                 record.topic(), record.partition(), record.offset(), record.timestamp())));
-    String type = text(headers, HeaderNames.EVENT_TYPE);
     return new Copy(
         record.topic(),
         record.partition(),
         record.offset(),
         Instant.ofEpochMilli(record.timestamp()),
+        record.key() == null ? null : HexFormat.of().formatHex(record.key()),
+        text(headers, HeaderNames.EVENT_TYPE),
         Map.copyOf(replay),
-        List.copyOf(ids),
-        ids.stream().map(id -> RecordIds.ofKeyAndType(id, record.key(), type)).toList());
+        List.copyOf(ids));
   }
 
   /** Returns a record's event ID, or null if it has none. */
@@ -107,6 +109,27 @@ record Copy(
     return replayFor(consumer).isEmpty()
         ? inboxIds
         : inboxIds.stream().map(id -> Inbox.forConsumer(consumer).idFor(id, replay)).toList();
+  }
+
+  /** Returns the IDs that the record gets instead if one with another key or type has its ID. */
+  List<UUID> reusedIdsOf(String consumer) {
+    byte[] bytes = key == null ? null : HexFormat.of().parseHex(key);
+    return inboxIdsOf(consumer).stream()
+        .map(id -> RecordIds.ofKeyAndType(id, bytes, type))
+        .toList();
+  }
+
+  /** Whether a consumer takes the two for the same event. A missing type matches any type. */
+  boolean matches(Copy other) {
+    return Objects.equals(key, other.key)
+        && (type == null || other.type == null || type.equals(other.type));
+  }
+
+  /** Whether this copy repeats an earlier one in the same topic. */
+  boolean repeats(Copy other) {
+    return topic.equals(other.topic)
+        && matches(other)
+        && (partition == other.partition ? offset > other.offset : time.isAfter(other.time));
   }
 
   Step toStep(boolean isFirst) {

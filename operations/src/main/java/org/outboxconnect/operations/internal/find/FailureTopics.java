@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -28,6 +30,9 @@ import org.outboxconnect.operations.internal.server.Kafka;
  * The records that listeners of Spring Kafka have moved to a retry or dead-letter topic, such as
  * {@code orders-dlt}. They are recognized by the original position in their headers, because a
  * record that is moved through the outbox gets a new event ID.
+ *
+ * <p>It also knows the records that an {@code InboxConsumer} has dead-lettered for a reused event
+ * ID. After a discard, only the dead-letter topic shows that the ID's row is not theirs.
  */
 final class FailureTopics {
 
@@ -39,16 +44,34 @@ final class FailureTopics {
   private record Failure(String position, String group) {}
 
   private final Map<Failure, Step> furthest = new HashMap<>();
+  private final Set<Failure> reuses = new HashSet<>();
   private final Set<String> positions = new HashSet<>();
 
-  /** Reads the retry and dead-letter topics of the copies' topics, from the earliest copy on. */
-  void read(Context context, Coverage coverage, Set<String> visibleTopics, List<Copy> copies)
+  /** Reads the retry and dead-letter topics that can have the copies, from the earliest one on. */
+  void read(
+      Context context,
+      Coverage coverage,
+      Set<String> visibleTopics,
+      List<ConsumerInbox> inboxes,
+      List<Copy> copies)
       throws ExecutionException, InterruptedException {
-    List<String> topics =
-        visibleTopics.stream()
-            .filter(name -> ExplicitTopics.isForFailures(name) || DEAD.matcher(name).matches())
-            .filter(name -> copies.stream().anyMatch(copy -> name.startsWith(copy.topic())))
-            .toList();
+    Set<String> topics = new TreeSet<>();
+    visibleTopics.stream()
+        .filter(name -> ExplicitTopics.isForFailures(name) || DEAD.matcher(name).matches())
+        .filter(name -> copies.stream().anyMatch(copy -> name.startsWith(copy.topic())))
+        .forEach(topics::add);
+    for (ConsumerInbox inbox : inboxes) {
+      if (copies.stream().noneMatch(copy -> inbox.topics().contains(copy.topic()))) {
+        continue;
+      }
+      if (visibleTopics.contains(inbox.deadLetterTopic())) {
+        topics.add(inbox.deadLetterTopic());
+      } else {
+        coverage.omit(
+            "Whether consumer %s has discarded a record with a reused event ID is unknown, because topic %s does not exist or may not be described."
+                .formatted(inbox.consumer(), inbox.deadLetterTopic()));
+      }
+    }
     if (topics.isEmpty()) {
       return;
     }
@@ -65,6 +88,9 @@ final class FailureTopics {
 
   private void visit(ConsumerRecord<byte[], byte[]> record) {
     Headers headers = record.headers();
+    if ("reused_id".equals(Copy.text(headers, "inbox.dead.reason"))) {
+      noteReuse(headers);
+    }
     String group = text(first(headers, "kafka_dlt-original-consumer-group"));
     boolean isDead = DEAD.matcher(record.topic()).matches();
     for (String prefix : PREFIXES) {
@@ -86,6 +112,21 @@ final class FailureTopics {
         furthest.merge(new Failure(position, group), step, FailureTopics::further);
       }
     }
+  }
+
+  private void noteReuse(Headers headers) {
+    String position =
+        Stream.of("topic", "partition", "offset")
+            .map(part -> text(first(headers, "inbox.dead." + part)))
+            .collect(Collectors.joining(":"));
+    if (positions.contains(position)) {
+      reuses.add(new Failure(position, text(first(headers, "inbox.dead.consumer"))));
+    }
+  }
+
+  /** Whether a consumer has dead-lettered this copy because another record has its event ID. */
+  boolean isReuse(String consumer, Copy copy) {
+    return reuses.contains(new Failure(copy.position(), consumer));
   }
 
   /** A dead letter ends the retries. Otherwise, the later record is the further one. */

@@ -107,6 +107,31 @@ final class KafkaSearch {
     }
   }
 
+  /**
+   * Reads an event's partitions from the end of the default period up to now, because a replay can
+   * come at any time. Returns whether it has found further copies.
+   */
+  boolean readLaterCopies(Trail trail) {
+    if (trail.copies.isEmpty()
+        || !query.period().equals(Period.ALWAYS)
+        || periods.isEmpty()
+        || periods.getLast().until() == null) {
+      return false;
+    }
+    int known = trail.copies.size();
+    Period rest = new Period(periods.getLast().until(), null);
+    List<TopicPartition> partitions =
+        new ArrayList<>(trail.copies.stream().map(Copy::topicPartition).distinct().toList());
+    coverage.attempt(
+        "Kafka",
+        () -> {
+          try (Consumer<byte[], byte[]> consumer = context.kafka().consumer(SETTINGS)) {
+            read(consumer, partitions, rest);
+          }
+        });
+    return trail.copies.size() > known;
+  }
+
   private boolean lacksCopy() {
     return trails.allNamed().stream().anyMatch(trail -> trail.copies.isEmpty());
   }

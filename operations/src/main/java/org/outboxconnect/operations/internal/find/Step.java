@@ -49,6 +49,10 @@ record Step(
       return name().toLowerCase(Locale.ROOT);
     }
 
+    boolean isFailure() {
+      return this == DEAD_LETTER || this == RETRYING;
+    }
+
     boolean needsAttention() {
       return Set.of(PARKED, HELD, QUARANTINED, DEAD_LETTER, RETRYING, UNKNOWN).contains(this);
     }

@@ -167,17 +167,35 @@ class FindIT {
     Installation.broker().createTopic(db.topic(), 1);
     db.start(db.connector("outbox-cdc.json"));
     String id = write("outbox_write", "a", "first");
-    db.run(
-        "SELECT outbox_write('%s', 'b', 'OrderPlaced', '2'::jsonb, '{}', '%s')"
-            .formatted(db.name(), id));
+    for (String key : List.of("b", "c")) {
+      db.run(
+          "SELECT outbox_write('%s', '%s', 'OrderPlaced', '2'::jsonb, '{}', '%s')"
+              .formatted(db.name(), key, id));
+    }
     try (InboxConsumer consumer = consume(db.topic())) {
-      db.await("SELECT count(*) = 1 FROM inbox_parked WHERE reason = 'reused_id'");
+      db.await("SELECT count(*) = 2 FROM inbox_parked WHERE reason = 'reused_id'");
     }
 
     assertThat(way(find(0, "--key", "a", "--topic", db.topic()))).endsWith("consumer applied");
     assertThat(way(find(1, "--key", "b", "--topic", db.topic())))
         .endsWith("consumer dead_letter")
         .doesNotContain("consumer applied");
+
+    db.run(
+        "DELETE FROM inbox_parked WHERE message_key = 'b'",
+        "UPDATE inbox_parked SET retry = 'requested'");
+    try (InboxConsumer consumer = consume(db.topic())) {
+      db.await("SELECT count(*) = 0 FROM inbox_parked");
+    }
+    assertThat(way(find(1, "--key", "b", "--topic", db.topic())))
+        .as("the discarded record")
+        .endsWith("kafka delivered", "consumer unknown");
+    assertThat(way(find(0, "--key", "c", "--topic", db.topic())))
+        .as("the redriven record")
+        .endsWith("kafka delivered", "consumer applied");
+    assertThat(way(find(1, "--id", id)))
+        .endsWith("consumer applied", "consumer unknown", "consumer applied");
+
     db.run(
         "INSERT INTO inbox (consumer, message_id) VALUES ('%s', '%s')"
             .formatted(db.name(), RecordIds.reuseMarkOf(UUID.fromString(id))));

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.operations.internal.find.Found.way;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.MessageIds;
+import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
@@ -125,6 +129,75 @@ class FindInKafkaIT {
     String inbox = db.url(db.postgres().user(), db.postgres().password());
     assertThat(way(find(0, "--id", late, "--consumer-url", inbox)))
         .containsExactly("kafka delivered", "consumer applied");
+  }
+
+  @Test
+  void should_follow_a_failed_record_through_its_retries_and_late_replays() throws Exception {
+    for (String suffix : List.of("", "-retry", "-dlt")) {
+      Installation.broker().createTopic(topic + suffix, 1);
+    }
+    db.installSchema();
+    recordInInbox(UUID.randomUUID());
+    String id = idAt(morning);
+    String inbox = db.url(db.postgres().user(), db.postgres().password());
+    String[] options = {"--id", id, "--consumer-url", inbox};
+    RecordMetadata original = send("a", id, morning);
+    fill("other", morning.plusSeconds(3_600), 1_000);
+
+    move(original, "-retry");
+    assertThat(way(find(1, options))).containsExactly("kafka delivered", "consumer retrying");
+    move(original, "-dlt");
+    assertThat(way(find(1, options))).containsExactly("kafka delivered", "consumer dead_letter");
+
+    replay(id, "first");
+    assertThat(way(find(1, options))).contains("consumer dead_letter");
+    recordInInbox(
+        MessageIds.of("replay first", RecordIds.inTopic(topic, UUID.fromString(id)).toString()));
+    assertThat(way(find(0, options)))
+        .containsExactly("kafka delivered", "kafka delivered", "consumer applied");
+
+    move(replay(id, "second"), "-dlt");
+    assertThat(way(find(1, "--key", "a", "--consumer-url", inbox)))
+        .as("a replay that fails after the applied one")
+        .endsWith("kafka delivered", "consumer applied", "consumer dead_letter");
+  }
+
+  @Test
+  void should_not_take_one_row_as_proof_for_records_with_different_keys() throws Exception {
+    Installation.broker().createTopic(topic, 1);
+    db.installSchema();
+    String id = idAt(morning);
+    send("a", id, morning);
+    send("b", id, morning);
+    recordInInbox(UUID.fromString(id));
+
+    String inbox = db.url(db.postgres().user(), db.postgres().password());
+    assertThat(way(find(1, "--id", id, "--consumer-url", inbox))).endsWith("consumer unknown");
+  }
+
+  private void recordInInbox(UUID id) throws SQLException {
+    db.run("INSERT INTO inbox VALUES ('stock', '%s')".formatted(id));
+  }
+
+  private RecordMetadata replay(String id, String replayId) throws Exception {
+    var copy = record(null, "a", id, Instant.now());
+    copy.headers()
+        .add("outboxReplayId", replayId.getBytes(UTF_8))
+        .add("outboxReplayFor", "stock".getBytes(UTF_8));
+    return producer.send(copy).get();
+  }
+
+  /** Sends the record with which Spring Kafka moves a failed one to another topic. */
+  private void move(RecordMetadata failed, String suffix) throws Exception {
+    var moved = new ProducerRecord<>(topic + suffix, "a", "value");
+    String prefix = suffix.equals("-dlt") ? "kafka_dlt-original-" : "kafka_original-";
+    moved
+        .headers()
+        .add("kafka_dlt-original-consumer-group", "stock".getBytes(UTF_8))
+        .add(prefix + "topic", topic.getBytes(UTF_8))
+        .add(prefix + "partition", ByteBuffer.allocate(4).putInt(failed.partition()).array())
+        .add(prefix + "offset", ByteBuffer.allocate(8).putLong(failed.offset()).array());
+    producer.send(moved).get();
   }
 
   @Test

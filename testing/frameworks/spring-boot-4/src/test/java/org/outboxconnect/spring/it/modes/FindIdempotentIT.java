@@ -65,6 +65,34 @@ class FindIdempotentIT {
   }
 
   @Test
+  @SuppressWarnings("unchecked")
+  void should_not_report_a_dead_letter_whose_event_a_replay_has_applied() throws Exception {
+    String topic = Service.newTopic();
+    Servers.broker().createTopic(topic + "-dlt", 1);
+    Listener listener = new Listener.Single().reading(topic);
+    try (Service service = new Service(Service.Empty.class, true, database.properties())) {
+      KafkaTemplate<String, String> template = service.context.getBean(KafkaTemplate.class);
+      service.send(topic, List.of("a", "c"));
+      service.add(
+          listener,
+          factory ->
+              factory.setCommonErrorHandler(
+                  new DefaultErrorHandler(
+                      new DeadLetterPublishingRecoverer(template), new FixedBackOff(0, 0))));
+      service.awaitOffset(listener.group, topic, 2);
+      String consumer = "--for-consumer=" + listener.group;
+      outboxctl(0, "replay", "--topic", topic, "--since=1h", consumer, "--yes");
+      service.awaitOffset(listener.group, topic, 4);
+      assertThat(service.effects(listener.id)).containsExactly("a", "a", "c");
+    }
+
+    assertThat(consumerLines(0, "--id", idOf("c"), "--topic", topic))
+        .singleElement()
+        .asString()
+        .containsPattern("applied +replay");
+  }
+
+  @Test
   void should_not_be_content_with_a_group_whose_inbox_has_no_row() throws Exception {
     String topic = Service.newTopic();
     Listener listener = new Listener.Single().reading(topic);
@@ -88,21 +116,26 @@ class FindIdempotentIT {
   }
 
   private List<String> consumerLines(int exitCode, String... options) throws Exception {
+    String output = outboxctl(exitCode, "find", options);
+    return output.lines().filter(line -> line.contains("  consumer ")).toList();
+  }
+
+  private String outboxctl(int exitCode, String command, String... options) throws Exception {
     String login =
         "postgres://%s:%s@".formatted(Servers.postgres().user(), Servers.postgres().password());
-    ProcessBuilder find =
+    ProcessBuilder builder =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-jar",
             "../../../operations/target/outboxctl.jar",
-            "find",
+            command,
             "--bootstrap-server=" + Servers.broker().bootstrapServers(),
             "--consumer-url=" + database.jdbcUrl().replace("jdbc:postgresql://", login));
-    find.command().addAll(List.of(options));
-    find.environment().keySet().removeIf(name -> name.matches("PG.*|OUTBOXCTL_.*"));
-    Process process = find.redirectErrorStream(true).start();
+    builder.command().addAll(List.of(options));
+    builder.environment().keySet().removeIf(name -> name.matches("PG.*|OUTBOXCTL_.*"));
+    Process process = builder.redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
-    return output.lines().filter(line -> line.contains("  consumer ")).toList();
+    return output;
   }
 }
