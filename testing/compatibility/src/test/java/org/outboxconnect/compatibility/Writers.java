@@ -14,17 +14,18 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.outboxconnect.stack.process.Wait;
 
 /** Writes events with one client and records which ones were committed. */
 final class Writers implements AutoCloseable {
 
-  private final Client client;
   private final Database database;
   private final Collection<Event> committed = new ConcurrentLinkedQueue<>();
   private final ScheduledExecutorService threads =
       Executors.newScheduledThreadPool(Outbox.values().length);
   private final List<Load> loads = new ArrayList<>();
+  private volatile Client client;
   private volatile boolean isAtFullRate;
   private volatile boolean hasLeftWalMessage;
 
@@ -72,37 +73,47 @@ final class Writers implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts one writer per outbox. Each keeps its session, and so its cached plans, until closed. To
-   * save CPU, they write at a fifth of their rate outside {@link #atFullRate}.
-   */
+  /** Starts one writer per outbox. */
   void startLoad() throws SQLException {
     for (Outbox outbox : Outbox.values()) {
-      Connection connection = connect();
-      AtomicInteger count = new AtomicInteger();
-      AtomicInteger ticks = new AtomicInteger();
-      Runnable writeNext =
-          () -> {
-            if (!isAtFullRate && ticks.incrementAndGet() % 5 != 0) {
-              return;
-            }
-            List<Event> events = outbox.events();
-            Event event = events.get(count.get() % events.size());
-            try {
-              commit(connection, event);
-            } catch (SQLException e) {
-              throw new IllegalStateException("Cannot write " + event, e);
-            }
-            committed.add(event);
-            count.incrementAndGet();
-          };
-      loads.add(
-          new Load(
-              outbox,
-              connection,
-              count,
-              threads.scheduleWithFixedDelay(writeNext, 0, 50, TimeUnit.MILLISECONDS)));
+      startLoad(outbox::events);
     }
+  }
+
+  /**
+   * Starts a writer that takes turns among these events. It keeps its session, and so its cached
+   * plans, until closed. To save CPU, it writes at a fifth of its rate outside {@link #atFullRate}.
+   */
+  void startLoad(Supplier<List<Event>> newEvents) throws SQLException {
+    Connection connection = connect();
+    AtomicInteger count = new AtomicInteger();
+    AtomicInteger ticks = new AtomicInteger();
+    Runnable writeNext =
+        () -> {
+          if (!isAtFullRate && ticks.incrementAndGet() % 5 != 0) {
+            return;
+          }
+          List<Event> events = newEvents.get();
+          Event event = events.get(count.get() % events.size());
+          try {
+            commit(connection, event);
+          } catch (SQLException e) {
+            throw new IllegalStateException("Cannot write " + event, e);
+          }
+          committed.add(event);
+          count.incrementAndGet();
+        };
+    loads.add(
+        new Load(
+            newEvents.get(),
+            connection,
+            count,
+            threads.scheduleWithFixedDelay(writeNext, 0, 50, TimeUnit.MILLISECONDS)));
+  }
+
+  /** Writes with the current client from now on, as after a deployment of the service. */
+  void deployCurrentClient() {
+    client = Client.current();
   }
 
   /** Takes the upgrade step for WAL_MESSAGE: those events are written as TRANSIENT from now on. */
@@ -131,12 +142,12 @@ final class Writers implements AutoCloseable {
 
   private void awaitRound() throws Exception {
     List<Integer> targets =
-        loads.stream().map(load -> load.count.get() + load.outbox.events().size()).toList();
+        loads.stream().map(load -> load.count.get() + load.round.size()).toList();
     for (int i = 0; i < loads.size(); i++) {
       Load load = loads.get(i);
       int target = targets.get(i);
       Wait.require(
-          "writes to " + load.outbox,
+          "writes to " + load.round.getFirst().table(),
           UpgradeIT.TIMEOUT,
           () -> load.count.get() >= target || load.task.isDone());
       if (load.task.isDone()) {
@@ -175,5 +186,6 @@ final class Writers implements AutoCloseable {
     void run() throws Exception;
   }
 
-  private record Load(Outbox outbox, Connection connection, AtomicInteger count, Future<?> task) {}
+  private record Load(
+      List<Event> round, Connection connection, AtomicInteger count, Future<?> task) {}
 }
