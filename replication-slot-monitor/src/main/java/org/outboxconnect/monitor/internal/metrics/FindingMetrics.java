@@ -45,7 +45,7 @@ final class FindingMetrics {
           .gauge(
               "outbox_inbox_parked_records",
               null,
-              "Dead letters in an inbox and the records that wait behind them; absent if there are none. Those of @Idempotent listeners are not included. At most 100000 rows of an inbox are counted",
+              "Dead letters in an inbox and the records that wait behind them; absent if there are none. Those of @Idempotent listeners are not included. On PostgreSQL, counting stops at 100000 rows for each consumer",
               inbox -> inbox.value().count())
           .gauge(
               "outbox_inbox_oldest_parked_age_seconds",
