@@ -28,7 +28,6 @@ import org.outboxconnect.bench.pipeline.ReleaseProfile;
 import org.outboxconnect.bench.polling.MongoBenchmark;
 import org.outboxconnect.bench.polling.MySqlBenchmark;
 import org.outboxconnect.bench.polling.PollingBenchmark;
-import org.outboxconnect.bench.recovery.Kind;
 import org.outboxconnect.bench.recovery.RecoveryBenchmark;
 import org.outboxconnect.bench.relay.Shape;
 import org.outboxconnect.bench.smt.SmtBenchmark;
@@ -80,7 +79,7 @@ final class BenchCommand implements Callable<Integer> {
           Map.entry("recovery", 300_000));
 
   private static final Map<String, Integer> PAIRS =
-      Map.of("pipeline_conditions", 3, "pipeline_large", 3, "outboxctl", 3, "recovery", 1);
+      Map.of("pipeline_conditions", 3, "pipeline_large", 3, "outboxctl", 3, "recovery", 3);
 
   /** Of JMH, with 20,000 records each. */
   private static final int ITERATIONS = 50;
@@ -111,7 +110,7 @@ final class BenchCommand implements Callable<Integer> {
             + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
             + " through each relay, by the packaged jar.",
-        "recovery: the drain from the table after a lost slot, and of held events, once each, and of ten times as many: the higher, the better. Also the longest time of outboxctl status."
+        "recovery: the drain from the table after a lost slot, and of held events, of ten times the backlog against the normal one: the higher, the better. Also the longest time of outboxctl status."
       })
   private String name = "";
 
@@ -140,15 +139,13 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description =
-          "Counted pairs; default 5 (--conditions, --large and outboxctl: 3; recovery: only 1).")
+      description = "Counted pairs; default 5 (--conditions, --large, outboxctl and recovery: 3).")
   private @Nullable Integer pairsOption;
 
   @Option(
       names = "--check",
       description =
-          "Exit 1 if a median ratio is worse than its limit, which leaves room for noise, or if"
-              + " an event or a call has failed.")
+          "Exit 1 if a median ratio is worse than its limit, which leaves room for noise.")
   private boolean check;
 
   @Option(
@@ -204,14 +201,6 @@ final class BenchCommand implements Callable<Integer> {
       names = "--released",
       description = "With --live: only compare the full installation with the newest release.")
   private boolean released;
-
-  @Option(
-      names = "--kinds",
-      split = ",",
-      paramLabel = "KIND",
-      description =
-          "recovery: only these backlogs, of table, large_table, held and large_held. Such a run resumes only with --update-docs.")
-  private List<Kind> kinds = new ArrayList<>();
 
   @Option(
       names = "--drain",
@@ -323,10 +312,6 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--update-docs needs a complete run: leave out --quick and --events");
     }
-    if (name.equals("recovery") ? pairs != 1 : !kinds.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(), "--kinds needs recovery, which allows only --pairs 1");
-    }
     if (parts().size() > 1) {
       throw new ParameterException(
           spec.commandLine(), "Expected one part of a benchmark, found %s".formatted(parts()));
@@ -362,24 +347,14 @@ final class BenchCommand implements Callable<Integer> {
     String setup =
         "%s events=%d state=%s"
             .formatted(name, events, System.getProperty("outbox.state", "unknown"));
-    boolean isSelection = !kinds.isEmpty() && !updateDocs;
     Path file =
         root.resolve("testing/benchmarks/target/results")
-            .resolve(
-                name
-                    + suffix("-")
-                    + (isSelection ? "-kinds" : "")
-                    + (quick ? "-quick" : "")
-                    + ".txt");
-    if (quick || isSelection) {
+            .resolve(name + suffix("-") + (quick ? "-quick" : "") + ".txt");
+    if (quick) {
       Files.deleteIfExists(file); // such a run always measures
     }
     ResultsFile results = ResultsFile.open(file, setup);
     progress.printf("results: %s (remove it to start over)%n", file);
-    if (name.equals("recovery")) {
-      return new RecoveryBenchmark(root, events, results, progress)
-          .run(kinds.isEmpty() ? List.of(Kind.values()) : kinds);
-    }
     try (Benchmark benchmark = benchmark(progress)) {
       new PairedRuns(benchmark, results, progress).run(pairs);
       return new Report(benchmark.report(), results.read());
@@ -399,6 +374,7 @@ final class BenchCommand implements Callable<Integer> {
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
       case "outboxctl_find" -> new FindBenchmark(root, events, progress);
+      case "recovery" -> new RecoveryBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
       case "pipeline_backlogs" -> BacklogBenchmark.backlogs(root, events, progress);
       case "pipeline_conditions" -> BacklogBenchmark.conditions(root, events, progress);

@@ -51,13 +51,6 @@ class BenchCommandTest {
   }
 
   @Test
-  void should_refuse_kinds_outside_recovery_and_pairs_within_it() {
-    assertThat(run("outboxctl", "--kinds", "table")).isEqualTo(2);
-    assertThat(run("recovery", "--pairs", "2")).isEqualTo(2);
-    assertThat(err.toString()).contains("--kinds needs recovery");
-  }
-
-  @Test
   void should_show_in_the_script_the_options_that_it_has() throws Exception {
     Path benchmarks = Path.of(System.getProperty("outbox.root"), "testing/benchmarks");
     String usage = BenchCommand.commandLine().getUsageMessage(Ansi.OFF);

@@ -20,7 +20,7 @@ class CommittedFiguresTest {
 
   @Test
   void should_store_a_run() throws Exception {
-    Figure lost = Figure.of(Side.OURS, "lost", "events").asFailures();
+    Figure lost = Figure.of(Side.OURS, "lost", "events");
     Report report =
         new Report(List.of(lost), List.of(new ResultsFile.Run(1, Side.OURS, Map.of("lost", 7.0))));
 
@@ -41,13 +41,13 @@ class CommittedFiguresTest {
                 Ratio.of("cost", ours, stock, Ratio.Better.LOWER).withBar(1.4),
                 Ratio.of("rate", ours, stock, Ratio.Better.HIGHER).withBar(2),
                 ours,
-                stock.asFailures()),
+                stock),
             List.of(
                 new ResultsFile.Run(1, Side.OURS, Map.of("time", 3.0)),
                 new ResultsFile.Run(1, Side.STOCK, Map.of("time", 2.0))));
 
     assertThat(report.missedBars())
         .extracting(sentence -> sentence.split(":", -1)[0])
-        .containsExactly("cost", "rate", "stock");
+        .containsExactly("cost", "rate");
   }
 }

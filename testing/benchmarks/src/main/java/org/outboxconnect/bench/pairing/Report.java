@@ -34,18 +34,16 @@ public final class Report {
     return lines;
   }
 
-  /** A sentence for each line whose median is worse than its bar. */
+  /** A sentence for each ratio whose median is worse than its bar. */
   public List<String> missedBars() {
     List<String> missed = new ArrayList<>();
     for (Line line : content) {
-      if (line.bar().isEmpty()) {
+      if (!(line instanceof Ratio ratio) || ratio.bar().isEmpty()) {
         continue;
       }
-      double bar = line.bar().getAsDouble();
-      double median =
-          (line instanceof Ratio ratio ? spread(ratio) : Spread.of(values((Figure) line).values()))
-              .median();
-      if (line.better().isWorse(median, bar)) {
+      double bar = ratio.bar().getAsDouble();
+      double median = spread(ratio).median();
+      if (ratio.better().isWorse(median, bar)) {
         missed.add(
             String.format(
                 Locale.ROOT,

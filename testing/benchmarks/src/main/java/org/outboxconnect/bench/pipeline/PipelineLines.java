@@ -49,8 +49,9 @@ final class PipelineLines {
       lines.add(figure(OURS, latency, "ms"));
       lines.add(figure(BARE, latency, "ms"));
     }
+    // Only exactly-once reads a backlog through the slot, as every connector does at a steady rate.
     for (String group : List.of("coordinator", "task", CpuByGroup.WALSENDER, CpuByGroup.BROKER)) {
-      lines.add(cpu(OURS, group));
+      lines.add(cpu(EXACTLY_ONCE, group));
     }
     return lines.stream().distinct().toList();
   }

@@ -34,10 +34,10 @@ final class Backlog {
   }
 
   void prepare(Kind kind) throws Exception {
-    outage.start(kind.small() == Kind.HELD ? Map.of(SIZE_LIMIT, "200") : Map.of());
+    outage.start(kind == Kind.HELD ? Map.of(SIZE_LIMIT, "200") : Map.of());
     switch (kind) {
-      case TABLE, LARGE_TABLE -> leaveInTable();
-      case HELD, LARGE_HELD -> holdAndRelease();
+      case TABLE -> leaveInTable();
+      case HELD -> holdAndRelease();
     }
     outage.execute("CHECKPOINT");
   }

@@ -5,14 +5,15 @@ import java.time.Duration;
 import org.outboxconnect.bench.pairing.VoidRunException;
 import org.outboxconnect.bench.relay.TopicReader;
 
-/** Reads one backlog from Kafka until every event has arrived, or the rate has collapsed. */
+/** Reads one backlog from Kafka until every event has arrived. */
 final class Drain {
 
   private static final Duration WINDOW = Duration.ofMinutes(1);
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+  private static final int FEWEST_EVENTS_PER_WINDOW = 60_000;
 
   /** The rate counts from the first event, so that it excludes the start of the connector. */
-  record Result(double eventsPerSecond, double firstEventSeconds, int undelivered) {}
+  record Result(double eventsPerSecond, double firstEventSeconds) {}
 
   private final Outage outage;
   private final int size;
@@ -25,8 +26,8 @@ final class Drain {
     this.progress = progress;
   }
 
-  /** Gives up after a minute below the lowest rate, in events per second. */
-  Result run(double lowestRate) {
+  /** Fails if events are missing, or if the rate has collapsed for a minute. */
+  Result run() {
     long resumed = System.nanoTime();
     try (TopicReader reader = outage.resume()) {
       read(reader, 1, START_TIMEOUT);
@@ -35,13 +36,14 @@ final class Drain {
       while (isFlowing && arrived < size) {
         int before = arrived;
         read(reader, size, WINDOW);
-        isFlowing = arrived - before >= lowestRate * WINDOW.toSeconds();
+        isFlowing = arrived - before >= FEWEST_EVENTS_PER_WINDOW;
       }
       if (arrived < size) {
-        progress.printf("%s: giving up, because the drain has collapsed%n", outage.name());
+        throw new IllegalStateException(
+            "The drain of %s has collapsed after %d of %d events"
+                .formatted(outage.name(), arrived, size));
       }
-      return new Result(
-          arrived * 1e9 / (System.nanoTime() - first), (first - resumed) / 1e9, size - arrived);
+      return new Result(arrived * 1e9 / (System.nanoTime() - first), (first - resumed) / 1e9);
     }
   }
 

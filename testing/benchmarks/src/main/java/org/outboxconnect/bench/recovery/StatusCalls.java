@@ -1,11 +1,11 @@
 package org.outboxconnect.bench.recovery;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.outboxctl.PackagedJar;
 import org.outboxconnect.stack.process.Wait;
 
@@ -16,17 +16,15 @@ final class StatusCalls implements AutoCloseable {
 
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final PackagedJar outboxctl;
-  private final PrintStream progress;
   private double longestSeconds;
-  private int failures;
+  private @Nullable IOException failure;
 
-  StatusCalls(PackagedJar outboxctl, PrintStream progress) {
+  StatusCalls(PackagedJar outboxctl) {
     this.outboxctl = outboxctl;
-    this.progress = progress;
   }
 
   /** Makes one call beside the whole backlog, and the later ones in the background. */
-  @SuppressWarnings("FutureReturnValueIgnored") // a call counts its own failure
+  @SuppressWarnings("FutureReturnValueIgnored") // a call keeps its own failure
   void start() {
     call();
     timer.scheduleWithFixedDelay(this::call, PAUSE_SECONDS / 2, PAUSE_SECONDS, TimeUnit.SECONDS);
@@ -37,20 +35,19 @@ final class StatusCalls implements AutoCloseable {
     try {
       outboxctl.runWithFindings("\"findings\"", "status", "--output=json");
     } catch (IOException e) {
-      failures++;
-      progress.println(e.getMessage());
+      failure = e;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     longestSeconds = Math.max(longestSeconds, (System.nanoTime() - start) / 1e9);
   }
 
-  synchronized double longestSeconds() {
+  /** Returns the time of the longest call, or throws the failure of any call. */
+  synchronized double longestSeconds() throws IOException {
+    if (failure != null) {
+      throw failure;
+    }
     return longestSeconds;
-  }
-
-  synchronized int failures() {
-    return failures;
   }
 
   /** Waits for a running call, which may be the longest. */
