@@ -28,12 +28,13 @@ final class ConsumerSearch {
   private record Delivery(Optional<String> replay, Optional<Copy> reuse) {}
 
   /** What a consumer has done with the copies of one delivery. */
-  private record Outcome(Step step, List<Copy> copies) {
+  private record Outcome(Delivery delivery, Step step, List<Copy> copies) {
 
-    /** Whether this delivery has applied the event after the other had not. */
+    /** Whether this is a replay that has applied the event after the other delivery had not. */
     boolean resolves(Outcome other) {
       Copy first = other.copies.getFirst();
-      return step.state() == Step.State.APPLIED
+      return delivery.replay().isPresent()
+          && step.state() == Step.State.APPLIED
           && other.step.state().needsAttention()
           && copies.getFirst().repeats(first)
           && other.copies.stream()
@@ -112,12 +113,39 @@ final class ConsumerSearch {
               : stepsOf(inbox, copies)) {
         outcomes.add(
             new Outcome(
-                delivery.replay().map(id -> step.about("replay " + id)).orElse(step), copies));
+                delivery,
+                delivery.replay().map(id -> step.about("replay " + id)).orElse(step),
+                copies));
       }
     });
-    outcomes.stream()
-        .filter(outcome -> outcomes.stream().noneMatch(later -> later.resolves(outcome)))
-        .forEach(outcome -> trail.atConsumers.add(outcome.step()));
+    for (Outcome outcome : outcomes) {
+      if (outcomes.stream().noneMatch(later -> later.resolves(outcome))
+          || hasReusedId(inbox, outcome)) {
+        trail.atConsumers.add(outcome.step());
+      }
+    }
+  }
+
+  /** Replays of two records with one ID share an ID too, so a replay's row proves nothing then. */
+  private static boolean hasReusedId(ConsumerInbox inbox, Outcome outcome) {
+    return outcome.delivery().reuse().isPresent()
+        || isForReusedId(outcome.step())
+        || hasReuseMark(inbox, idsOf(inbox, outcome.copies()));
+  }
+
+  private static boolean isForReusedId(Step deadLetter) {
+    return String.valueOf(deadLetter.detail()).contains("reused_id");
+  }
+
+  private static boolean hasReuseMark(ConsumerInbox inbox, List<UUID> ids) {
+    return inbox.applied(ids.stream().map(RecordIds::reuseMarkOf).toList()).isPresent();
+  }
+
+  private static List<UUID> idsOf(ConsumerInbox inbox, List<Copy> copies) {
+    return copies.stream()
+        .flatMap(copy -> copy.inboxIdsOf(inbox.consumer()).stream())
+        .distinct()
+        .toList();
   }
 
   private Delivery deliveryOf(String consumer, Copy copy, Trail trail) {
@@ -146,8 +174,7 @@ final class ConsumerSearch {
   /** Returns what a consumer has done with these copies; empty if it is not known to read them. */
   private List<Step> stepsOf(ConsumerInbox inbox, List<Copy> copies) {
     String consumer = inbox.consumer();
-    List<UUID> ids =
-        copies.stream().flatMap(copy -> copy.inboxIdsOf(consumer).stream()).distinct().toList();
+    List<UUID> ids = idsOf(inbox, copies);
     Stream<String> names =
         Stream.of(
                 ids.stream(),
@@ -163,10 +190,9 @@ final class ConsumerSearch {
     // A dead letter that is newer than the row is of another record with the same event ID.
     Optional<Step> later =
         failed.filter(step -> step.state() == Step.State.DEAD_LETTER && step.isAfter(applied));
-    if (later.filter(step -> String.valueOf(step.detail()).startsWith("reused_id")).isPresent()) {
+    if (later.filter(ConsumerSearch::isForReusedId).isPresent()) {
       return List.of(later.get());
-    } else if (hasSeveralEvents(copies)
-        || inbox.applied(ids.stream().map(RecordIds::reuseMarkOf).toList()).isPresent()) {
+    } else if (hasSeveralEvents(copies) || hasReuseMark(inbox, ids)) {
       String why =
           "records with several keys or types have this ID, and the inbox does not show which of them it has applied";
       return Stream.concat(Stream.of(unknown(consumer, why)), later.stream()).toList();

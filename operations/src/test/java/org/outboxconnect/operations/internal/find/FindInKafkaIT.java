@@ -163,6 +163,29 @@ class FindInKafkaIT {
   }
 
   @Test
+  void should_keep_a_dead_letter_that_a_later_row_does_not_disprove() throws Exception {
+    Installation.broker().createTopic(topic, 1);
+    Installation.broker().createTopic(topic + "-dlt", 1);
+    db.installSchema();
+    String id = idAt(morning);
+    UUID row = RecordIds.inTopic(topic, UUID.fromString(id));
+    String inbox = db.url(db.postgres().user(), db.postgres().password());
+    String[] options = {"--key", "a", "--consumer-url", inbox};
+    recordInInbox(row);
+    move(replay(id, "first"), "-dlt");
+
+    send("a", id, Instant.now());
+    assertThat(way(find(1, options))).as("after a duplicate").contains("consumer dead_letter");
+
+    replay(id, "second");
+    recordInInbox(MessageIds.of("replay second", row.toString()));
+    assertThat(way(find(0, options))).doesNotContain("consumer dead_letter");
+
+    recordInInbox(RecordIds.reuseMarkOf(MessageIds.of("replay first", row.toString())));
+    assertThat(way(find(1, options))).as("with a reused ID").contains("consumer dead_letter");
+  }
+
+  @Test
   void should_not_take_one_row_as_proof_for_records_with_different_keys() throws Exception {
     Installation.broker().createTopic(topic, 1);
     db.installSchema();
