@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +32,16 @@ public class PendingErrors {
   /** How the report of a parked event begins. The monitor raises no publish error for it. */
   private static final String PARKED = "Parked event [";
 
-  /** How long an error is assumed to last. A relay reports a lasting error again before then. */
+  /** Matches an error that ends with its event, such as Kafka's refusal of one record. */
+  private static final Pattern OF_ONE_EVENT =
+      Pattern.compile("^Test event \\[| event \\[[^]]*] for topic \\[");
+
+  /**
+   * How long any other error is assumed to last. A relay reports a lasting error again before then.
+   */
   private static final Duration STANDING = Duration.ofMinutes(2);
 
-  /** An error other than the report of a parked event. */
+  /** An error that can last. */
   private record Failure(String cause, long nanos) {}
 
   /** The numbers of publish errors and quarantined events, with the cause of the last error. */
@@ -72,18 +79,20 @@ public class PendingErrors {
   /**
    * Counts a publish error. The cause must contain neither a payload nor a secret.
    *
-   * <p>The report of a parked event is counted with the cause of a recent other error, if there is
-   * one. The status keeps only one cause, so a stream of invalid events would otherwise hide an
-   * error that still stands, such as a denied topic.
+   * <p>The report of a parked event is counted with the cause of a recent error that can last, if
+   * there is one. The status keeps only one cause, so a stream of invalid events would otherwise
+   * hide an error that still stands, such as a denied topic.
    */
   public void error(String cause) {
     long now = nanos.getAsLong();
     Failure failure = lastFailure;
     String shown = cause;
-    if (!cause.startsWith(PARKED)) {
+    if (cause.startsWith(PARKED)) {
+      if (failure != null && now - failure.nanos < STANDING.toNanos()) {
+        shown = failure.cause;
+      }
+    } else if (!OF_ONE_EVENT.matcher(cause).find()) {
       lastFailure = new Failure(cause, now);
-    } else if (failure != null && now - failure.nanos < STANDING.toNanos()) {
-      shown = failure.cause;
     }
     pending.merge(OWN, new Counts(1, shown, 0), Counts::plus);
   }

@@ -24,6 +24,13 @@ class PendingErrorsTest {
     assertThat(report(121, PARKED)).containsExactly(new Counts(1, PARKED, 0));
   }
 
+  @Test
+  void should_not_repeat_an_error_of_one_event() {
+    String refused = "Kafka rejected event [2] for topic [orders]: RecordTooLargeException";
+    assertThat(report(0, refused, "Test event [3] was skipped", PARKED))
+        .containsExactly(new Counts(3, PARKED, 0));
+  }
+
   private List<Counts> report(int second, String... causes) {
     now = Duration.ofSeconds(second);
     List.of(causes).forEach(errors::error);
