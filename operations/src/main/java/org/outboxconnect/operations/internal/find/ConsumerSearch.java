@@ -127,18 +127,22 @@ final class ConsumerSearch {
   }
 
   /** Replays of two records with one ID share an ID too, so a replay's row proves nothing then. */
-  private static boolean hasReusedId(ConsumerInbox inbox, Outcome outcome) {
+  private boolean hasReusedId(ConsumerInbox inbox, Outcome outcome) {
     return outcome.delivery().reuse().isPresent()
         || isForReusedId(outcome.step())
-        || hasReuseMark(inbox, idsOf(inbox, outcome.copies()));
+        || sharesRow(inbox, outcome.copies());
   }
 
   private static boolean isForReusedId(Step deadLetter) {
     return String.valueOf(deadLetter.detail()).contains("reused_id");
   }
 
-  private static boolean hasReuseMark(ConsumerInbox inbox, List<UUID> ids) {
-    return inbox.applied(ids.stream().map(RecordIds::reuseMarkOf).toList()).isPresent();
+  /** Whether the row of these copies' ID can be that of a record with another key or type. */
+  private boolean sharesRow(ConsumerInbox inbox, List<Copy> copies) {
+    List<UUID> marks = idsOf(inbox, copies).stream().map(RecordIds::reuseMarkOf).toList();
+    return hasSeveralEvents(copies)
+        || copies.stream().anyMatch(copy -> failures.isContested(inbox.consumer(), copy))
+        || inbox.applied(marks).isPresent();
   }
 
   private static List<UUID> idsOf(ConsumerInbox inbox, List<Copy> copies) {
@@ -192,7 +196,7 @@ final class ConsumerSearch {
         failed.filter(step -> step.state() == Step.State.DEAD_LETTER && step.isAfter(applied));
     if (later.filter(ConsumerSearch::isForReusedId).isPresent()) {
       return List.of(later.get());
-    } else if (hasSeveralEvents(copies) || hasReuseMark(inbox, ids)) {
+    } else if (sharesRow(inbox, copies)) {
       String why =
           "records with several keys or types have this ID, and the inbox does not show which of them it has applied";
       return Stream.concat(Stream.of(unknown(consumer, why)), later.stream()).toList();

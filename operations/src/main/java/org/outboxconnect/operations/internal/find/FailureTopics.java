@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,8 +44,14 @@ final class FailureTopics {
   /** The position of a copy, and the group that has failed on it. */
   private record Failure(String position, String group) {}
 
+  /** An event ID that a consumer has seen on records with different keys or types. */
+  private record ReusedId(UUID id, String consumer) {}
+
   private final Map<Failure, Step> furthest = new HashMap<>();
+  private final Set<Failure> deadLetters = new HashSet<>();
   private final Set<Failure> reuses = new HashSet<>();
+  private final Set<ReusedId> reusedIds = new HashSet<>();
+  private final Set<UUID> ids = new HashSet<>();
   private final Set<String> positions = new HashSet<>();
 
   /** Reads the retry and dead-letter topics that can have the copies, from the earliest one on. */
@@ -76,6 +83,7 @@ final class FailureTopics {
       return;
     }
     copies.forEach(copy -> positions.add(copy.position()));
+    copies.forEach(copy -> ids.addAll(copy.inboxIds()));
     Instant earliest = copies.stream().map(Copy::time).min(Instant::compareTo).orElseThrow();
     try (Consumer<byte[], byte[]> consumer = context.kafka().consumer(KafkaSearch.SETTINGS)) {
       List<TopicPartition> partitions =
@@ -88,8 +96,8 @@ final class FailureTopics {
 
   private void visit(ConsumerRecord<byte[], byte[]> record) {
     Headers headers = record.headers();
-    if ("reused_id".equals(Copy.text(headers, "inbox.dead.reason"))) {
-      noteReuse(headers);
+    if (headers.lastHeader("inbox.dead.reason") != null) {
+      noteDeadLetter(record);
     }
     String group = text(first(headers, "kafka_dlt-original-consumer-group"));
     boolean isDead = DEAD.matcher(record.topic()).matches();
@@ -114,14 +122,30 @@ final class FailureTopics {
     }
   }
 
-  private void noteReuse(Headers headers) {
+  private void noteDeadLetter(ConsumerRecord<byte[], byte[]> record) {
+    Headers headers = record.headers();
+    String consumer = text(first(headers, "inbox.dead.consumer"));
+    boolean isReuse = "reused_id".equals(Copy.text(headers, "inbox.dead.reason"));
     String position =
         Stream.of("topic", "partition", "offset")
             .map(part -> text(first(headers, "inbox.dead." + part)))
             .collect(Collectors.joining(":"));
     if (positions.contains(position)) {
-      reuses.add(new Failure(position, text(first(headers, "inbox.dead.consumer"))));
+      (isReuse ? reuses : deadLetters).add(new Failure(position, consumer));
     }
+    UUID id = Copy.of(record).inboxIds().getFirst();
+    if (isReuse && ids.contains(id)) {
+      reusedIds.add(new ReusedId(id, consumer));
+    }
+  }
+
+  /**
+   * Whether a consumer has failed on this copy, and another record has its event ID. A replay of
+   * that record can then have inserted the ID's row.
+   */
+  boolean isContested(String consumer, Copy copy) {
+    return deadLetters.contains(new Failure(copy.position(), consumer))
+        && reusedIds.contains(new ReusedId(copy.inboxIds().getFirst(), consumer));
   }
 
   /** Whether a consumer has dead-lettered this copy because another record has its event ID. */

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -103,10 +102,14 @@ final class Trail {
 
   List<Step> steps() {
     List<Step> steps = new ArrayList<>(inOutbox);
-    Set<String> seen = new HashSet<>();
-    copies.stream()
-        .sorted(Comparator.comparing(Copy::time))
-        .forEach(copy -> steps.add(copy.toStep(seen.add(copy.topic()))));
+    List<Copy> earlier = new ArrayList<>();
+    for (Copy copy : copies.stream().sorted(Comparator.comparing(Copy::time)).toList()) {
+      boolean isFirst =
+          earlier.stream()
+              .noneMatch(other -> other.topic().equals(copy.topic()) && other.matches(copy));
+      steps.add(copy.toStep(isFirst));
+      earlier.add(copy);
+    }
     Optional.ofNullable(missingCopy).ifPresent(steps::add);
     steps.addAll(atConsumers);
     return steps;

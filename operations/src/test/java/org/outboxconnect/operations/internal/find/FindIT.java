@@ -205,6 +205,32 @@ class FindIT {
   }
 
   @Test
+  void should_not_call_a_discarded_record_applied_after_the_replay_of_one_with_its_id()
+      throws Exception {
+    db.installSchema();
+    Installation.broker().createTopic(db.topic(), 1);
+    db.start(db.connector("outbox-cdc.json"));
+    String id = write("outbox_write", "a", "poison");
+    db.run(
+        "SELECT outbox_write('%s', 'b', 'OrderPlaced', '2'::jsonb, '{}', '%s')"
+            .formatted(db.name(), id));
+    try (InboxConsumer consumer = consume(db.topic())) {
+      db.await("SELECT count(*) = 2 FROM inbox_parked");
+    }
+    db.run("DELETE FROM inbox_parked");
+    db.ctl()
+        .run("replay", "--topic", db.topic(), "--aggregate-id", "b", "--since", "1h", "--yes")
+        .exits(0);
+    try (InboxConsumer consumer = consume(db.topic())) {
+      db.await("SELECT count(*) = 1 FROM inbox");
+    }
+
+    assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
+        .endsWith("kafka delivered", "consumer unknown");
+    assertThat(find(1, "--id", id).toString()).doesNotContain("a duplicate");
+  }
+
+  @Test
   void should_follow_the_record_of_a_producer_by_its_own_id_and_binary_key() throws Exception {
     String topic = db.name() + "-orders";
     Installation.broker().createTopic(topic, 5);
