@@ -10,7 +10,6 @@ final class Drain {
 
   private static final Duration WINDOW = Duration.ofMinutes(1);
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-  private static final int FEWEST_EVENTS_PER_WINDOW = 60_000;
 
   /** The rate counts from the first event, so that it excludes the start of the connector. */
   record Result(double eventsPerSecond, double firstEventSeconds) {}
@@ -26,8 +25,8 @@ final class Drain {
     this.progress = progress;
   }
 
-  /** Fails if events are missing, or if the rate has collapsed for a minute. */
-  Result run() {
+  /** Fails if events are missing after a minute below the lowest rate, in events per second. */
+  Result run(double lowestRate) {
     long resumed = System.nanoTime();
     try (TopicReader reader = outage.resume()) {
       read(reader, 1, START_TIMEOUT);
@@ -36,7 +35,7 @@ final class Drain {
       while (isFlowing && arrived < size) {
         int before = arrived;
         read(reader, size, WINDOW);
-        isFlowing = arrived - before >= FEWEST_EVENTS_PER_WINDOW;
+        isFlowing = arrived - before >= lowestRate * WINDOW.toSeconds();
       }
       if (arrived < size) {
         throw new IllegalStateException(

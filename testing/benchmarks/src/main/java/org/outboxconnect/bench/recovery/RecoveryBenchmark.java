@@ -2,6 +2,7 @@ package org.outboxconnect.bench.recovery;
 
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,13 @@ public final class RecoveryBenchmark implements Benchmark {
   private static final Side NORMAL = Side.STOCK;
   private static final Figure LONGEST_STATUS = Figure.of(LARGE, "longest_status_seconds", "s");
 
+  /** Any drain has collapsed below this rate, in events per second. */
+  private static final double COLLAPSED_RATE = 1_000;
+
+  /** A large drain has also collapsed below this share of the latest normal one's rate. */
+  private static final double COLLAPSED_SHARE = 0.2;
+
+  private final Map<Kind, Double> normalRates = new EnumMap<>(Kind.class);
   private final Path root;
   private final int events;
   private final PrintStream progress;
@@ -65,7 +73,10 @@ public final class RecoveryBenchmark implements Benchmark {
         StatusCalls status = new StatusCalls(outage.outboxctl());
         try (status) {
           status.start();
-          Drain.Result result = new Drain(outage, size, progress).run();
+          Drain.Result result = new Drain(outage, size, progress).run(lowestRate(side, kind));
+          if (side == NORMAL) {
+            normalRates.put(kind, result.eventsPerSecond());
+          }
           values.put(drain(side, kind).key(), result.eventsPerSecond());
           values.put(firstEvent(side, kind).key(), result.firstEventSeconds());
         }
@@ -74,6 +85,13 @@ public final class RecoveryBenchmark implements Benchmark {
       }
     }
     return values;
+  }
+
+  private double lowestRate(Side side, Kind kind) {
+    if (side == NORMAL) {
+      return COLLAPSED_RATE;
+    }
+    return Math.max(COLLAPSED_RATE, COLLAPSED_SHARE * normalRates.getOrDefault(kind, 0.0));
   }
 
   private int size(Side side, int round) {
