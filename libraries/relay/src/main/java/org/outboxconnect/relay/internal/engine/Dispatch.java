@@ -195,7 +195,9 @@ final class Dispatch {
     inFlight.remove(List.of(event));
     if (refusal.isInChain()) {
       String failure = "An SMT, a converter or the producer failed with " + refusal.cause();
-      sender.reportError("%s for event [%s] for topic [%s].".formatted(failure, event.id(), topic));
+      String next = consequence == Consequence.RETRY ? " It is retried without limit." : "";
+      sender.reportError(
+          "%s for event [%s] for topic [%s].%s".formatted(failure, event.id(), topic, next));
       held.refused(event, refusal.cause(), failure, consequence);
       return;
     }

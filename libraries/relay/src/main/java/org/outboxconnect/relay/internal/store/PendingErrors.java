@@ -32,9 +32,12 @@ public class PendingErrors {
   /** How the report of a parked event begins. The monitor raises no publish error for it. */
   private static final String PARKED = "Parked event [";
 
-  /** Matches an error that ends with its event, such as Kafka's refusal of one record. */
+  /**
+   * Matches an error that ends with its event, such as Kafka's refusal of one record. The error of
+   * an event that is retried without limit lasts.
+   */
   private static final Pattern OF_ONE_EVENT =
-      Pattern.compile("^Test event \\[| event \\[[^]]*] for topic \\[");
+      Pattern.compile("^Test event \\[| event \\[[^]]*] for topic \\[(?!.*without limit)");
 
   /**
    * How long any other error is assumed to last. A relay reports a lasting error again before then.

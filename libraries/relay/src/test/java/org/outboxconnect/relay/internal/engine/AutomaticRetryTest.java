@@ -10,9 +10,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.relay.internal.embedded.EmbeddedSettings;
+import org.outboxconnect.relay.internal.store.PendingErrors;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
@@ -23,6 +25,8 @@ class AutomaticRetryTest implements Ticker {
 
   private final MemoryStore store = new MemoryStore();
   private final List<Event> delivered = new ArrayList<>();
+  private final PendingErrors errors = new PendingErrors();
+  private Refusal.Consequence consequence = Refusal.Consequence.PARK;
   private String reason = "DataException";
   private boolean fails = true;
   private boolean isProbeBlind;
@@ -96,6 +100,22 @@ class AutomaticRetryTest implements Ticker {
     assertThat(delivered).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"RETRY, DataException", "PARK, record-size"})
+  void should_show_a_lasting_failure_although_another_event_is_parked(
+      Refusal.Consequence ofFailure, String shown) throws Exception {
+    consequence = ofFailure;
+    store.unpublished.add(FIRST);
+    open();
+    run(5);
+    errors.error("Parked event [3] for topic [orders]: rule [record-size]");
+
+    List<String> causes = new ArrayList<>();
+    errors.write(byTable -> byTable.values().forEach(counts -> causes.add(counts.cause())));
+    assertThat(failures).isPositive();
+    assertThat(causes).singleElement().asString().contains(shown);
+  }
+
   private void park() throws Exception {
     store.unpublished.addAll(List.of(FIRST, SECOND));
     open();
@@ -110,6 +130,11 @@ class AutomaticRetryTest implements Ticker {
           @Override
           public CompletableFuture<Boolean> probe(Message message) {
             return CompletableFuture.completedFuture(isProbeBlind || !fails);
+          }
+
+          @Override
+          public void reportError(String cause) {
+            errors.error(cause);
           }
         };
     engine =
@@ -135,7 +160,7 @@ class AutomaticRetryTest implements Ticker {
   private Refusal send(Event event) {
     if (fails && event.equals(FIRST)) {
       failures++;
-      return Refusal.inChain(reason, Refusal.Consequence.PARK);
+      return Refusal.inChain(reason, consequence);
     }
     delivered.add(event);
     return null;
