@@ -33,12 +33,22 @@ record ConsumerInbox(
 
   /** Returns the consumer's dead letter with one of these IDs or positions. */
   Optional<Step> deadLetter(Stream<String> names) {
-    if (topics.isEmpty()) {
-      return Optional.empty();
-    }
-    return admin.deadLetters(consumer, names.toList()).list(1).stream()
+    return deadLetters(names, 1).findFirst().map(this::stepOf);
+  }
+
+  /** Returns the dead letter of one of these very copies, and not of another record with its ID. */
+  Optional<Step> deadLetterOf(List<Copy> copies, List<UUID> ids) {
+    List<String> positions = copies.stream().map(Copy::position).toList();
+    return deadLetters(ids.stream().map(UUID::toString), Integer.MAX_VALUE)
+        .filter(letter -> positions.contains(letter.position()))
         .findFirst()
         .map(this::stepOf);
+  }
+
+  private Stream<DeadLetter> deadLetters(Stream<String> names, int limit) {
+    return topics.isEmpty()
+        ? Stream.empty()
+        : admin.deadLetters(consumer, names.toList()).list(limit).stream();
   }
 
   /** Returns what the inbox knows under these IDs. A row counts more than an old dead letter. */

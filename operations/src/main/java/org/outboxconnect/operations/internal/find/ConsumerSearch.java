@@ -122,6 +122,9 @@ final class ConsumerSearch {
       if (outcomes.stream().noneMatch(later -> later.resolves(outcome))
           || hasReusedId(inbox, outcome)) {
         trail.atConsumers.add(outcome.step());
+      } else if (outcome.step().next() != null) {
+        // The inbox keeps this dead letter until an operator acts on it.
+        trail.atConsumers.add(outcome.step().about("discard it, because a replay has applied it"));
       }
     }
   }
@@ -167,8 +170,7 @@ final class ConsumerSearch {
     String consumer = inbox.consumer();
     List<UUID> ids = copies.stream().flatMap(copy -> copy.reusedIdsOf(consumer).stream()).toList();
     String why =
-        "record %s became a dead letter because another record has its event ID, and no row shows a redrive. It may have been discarded"
-            .formatted(copies.getFirst().position());
+        "a record with this key and type became a dead letter because another record has its event ID, and no row shows a redrive. It may have been discarded";
     return inbox
         .deadLetter(ids.stream().map(UUID::toString))
         .or(() -> inbox.applied(ids))
@@ -200,6 +202,16 @@ final class ConsumerSearch {
       String why =
           "records with several keys or types have this ID, and the inbox does not show which of them it has applied";
       return Stream.concat(Stream.of(unknown(consumer, why)), later.stream()).toList();
+    }
+    Optional<Step> earlier =
+        inbox
+            .deadLetterOf(copies, ids)
+            .or(() -> failures.deadLetterOfAll(consumer, copies))
+            .filter(step -> !step.isAfter(applied));
+    if (earlier.isPresent()) {
+      String why =
+          "the inbox got a row for this ID after the record had failed. The consumer has either applied it after all, or applied another record with its ID";
+      return List.of(earlier.get(), unknown(consumer, why));
     }
     return Stream.concat(Stream.of(applied), later.stream()).toList();
   }

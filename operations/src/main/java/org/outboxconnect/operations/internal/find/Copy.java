@@ -40,6 +40,11 @@ record Copy(
     List<UUID> inboxIds) {
 
   static Copy of(ConsumerRecord<byte[], byte[]> record) {
+    return of(record, record.topic());
+  }
+
+  /** Reads a record as if it were in this topic, which for a dead letter is its original one. */
+  static Copy of(ConsumerRecord<byte[], byte[]> record, String topic) {
     Headers headers = record.headers();
     Map<String, String> replay = new HashMap<>();
     for (String name : List.of(HeaderNames.REPLAY_ID, HeaderNames.REPLAY_FOR)) {
@@ -50,11 +55,10 @@ record Copy(
     Optional.ofNullable(RecordIds.uuid(idHeader(headers))).ifPresent(ids::add);
     ids.add(
         requireNonNullElse(
-            RecordIds.ofEvent(record.topic(), headers),
-            RecordIds.ofPosition(
-                record.topic(), record.partition(), record.offset(), record.timestamp())));
+            RecordIds.ofEvent(topic, headers),
+            RecordIds.ofPosition(topic, record.partition(), record.offset(), record.timestamp())));
     return new Copy(
-        record.topic(),
+        topic,
         record.partition(),
         record.offset(),
         Instant.ofEpochMilli(record.timestamp()),

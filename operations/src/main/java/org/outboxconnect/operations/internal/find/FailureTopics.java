@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import java.math.BigInteger;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -44,17 +45,32 @@ final class FailureTopics {
   /** The position of a copy, and the group that has failed on it. */
   private record Failure(String position, String group) {}
 
-  /** An event ID that a consumer has seen on records with different keys or types. */
-  private record ReusedId(UUID id, String consumer) {}
+  /** An ID in one consumer's inbox. */
+  private record InboxId(UUID id, String consumer) {
+
+    /** The ID that all records with this copy's event ID share. */
+    static InboxId shared(String consumer, Copy copy) {
+      return new InboxId(copy.inboxIds().getFirst(), consumer);
+    }
+
+    /** The ID that this copy shares only with those of the same key and type. */
+    static InboxId own(String consumer, Copy copy) {
+      return new InboxId(copy.reusedIdsOf(consumer).getFirst(), consumer);
+    }
+  }
 
   private final Map<Failure, Step> furthest = new HashMap<>();
-  private final Set<Failure> deadLetters = new HashSet<>();
-  private final Set<Failure> reuses = new HashSet<>();
-  private final Set<ReusedId> reusedIds = new HashSet<>();
+  private final Set<InboxId> deadLetters = new HashSet<>();
+  private final Set<InboxId> reuses = new HashSet<>();
+  private final Set<InboxId> reusedIds = new HashSet<>();
   private final Set<UUID> ids = new HashSet<>();
   private final Set<String> positions = new HashSet<>();
 
-  /** Reads the retry and dead-letter topics that can have the copies, from the earliest one on. */
+  /**
+   * Reads the listeners' topics from the earliest copy on. Reads those of the inboxes whole,
+   * because the dead letter can be of an original that is far older than the copies that were
+   * found.
+   */
   void read(
       Context context,
       Coverage coverage,
@@ -67,31 +83,39 @@ final class FailureTopics {
         .filter(name -> ExplicitTopics.isForFailures(name) || DEAD.matcher(name).matches())
         .filter(name -> copies.stream().anyMatch(copy -> name.startsWith(copy.topic())))
         .forEach(topics::add);
+    Set<String> inboxTopics = new TreeSet<>();
     for (ConsumerInbox inbox : inboxes) {
       if (copies.stream().noneMatch(copy -> inbox.topics().contains(copy.topic()))) {
         continue;
       }
       if (visibleTopics.contains(inbox.deadLetterTopic())) {
-        topics.add(inbox.deadLetterTopic());
+        inboxTopics.add(inbox.deadLetterTopic());
       } else {
         coverage.omit(
             "Whether consumer %s has discarded a record with a reused event ID is unknown, because topic %s does not exist or may not be described."
                 .formatted(inbox.consumer(), inbox.deadLetterTopic()));
       }
     }
-    if (topics.isEmpty()) {
+    topics.removeAll(inboxTopics);
+    if (topics.isEmpty() && inboxTopics.isEmpty()) {
       return;
     }
     copies.forEach(copy -> positions.add(copy.position()));
     copies.forEach(copy -> ids.addAll(copy.inboxIds()));
     Instant earliest = copies.stream().map(Copy::time).min(Instant::compareTo).orElseThrow();
     try (Consumer<byte[], byte[]> consumer = context.kafka().consumer(KafkaSearch.SETTINGS)) {
-      List<TopicPartition> partitions =
-          topics.stream().flatMap(topic -> Kafka.partitions(consumer, topic).stream()).toList();
-      new PeriodReader(context, coverage)
-          .read(
-              consumer, partitions, new Period(Period.after(earliest).since(), null), this::visit);
+      PeriodReader reader = new PeriodReader(context, coverage);
+      Period later = new Period(Period.after(earliest).since(), null);
+      reader.read(consumer, partitionsOf(consumer, topics), later, this::visit);
+      reader.read(consumer, partitionsOf(consumer, inboxTopics), Period.ALWAYS, this::visit);
     }
+  }
+
+  private static List<TopicPartition> partitionsOf(
+      Consumer<byte[], byte[]> consumer, Set<String> topics) {
+    return topics.stream()
+        .flatMap(topic -> Kafka.partitions(consumer, topic).stream())
+        .collect(Collectors.toCollection(ArrayList::new));
   }
 
   private void visit(ConsumerRecord<byte[], byte[]> record) {
@@ -125,32 +149,30 @@ final class FailureTopics {
   private void noteDeadLetter(ConsumerRecord<byte[], byte[]> record) {
     Headers headers = record.headers();
     String consumer = text(first(headers, "inbox.dead.consumer"));
-    boolean isReuse = "reused_id".equals(Copy.text(headers, "inbox.dead.reason"));
-    String position =
-        Stream.of("topic", "partition", "offset")
-            .map(part -> text(first(headers, "inbox.dead." + part)))
-            .collect(Collectors.joining(":"));
-    if (positions.contains(position)) {
-      (isReuse ? reuses : deadLetters).add(new Failure(position, consumer));
+    Copy original = Copy.of(record, text(first(headers, "inbox.dead.topic")));
+    if (!ids.contains(original.inboxIds().getFirst())) {
+      return;
     }
-    UUID id = Copy.of(record).inboxIds().getFirst();
-    if (isReuse && ids.contains(id)) {
-      reusedIds.add(new ReusedId(id, consumer));
+    if ("reused_id".equals(Copy.text(headers, "inbox.dead.reason"))) {
+      reuses.add(InboxId.own(consumer, original));
+      reusedIds.add(InboxId.shared(consumer, original));
+    } else {
+      deadLetters.add(InboxId.own(consumer, original));
     }
   }
 
   /**
-   * Whether a consumer has failed on this copy, and another record has its event ID. A replay of
-   * that record can then have inserted the ID's row.
+   * Whether a consumer has failed on this event, and another record has its ID. A replay of that
+   * record can then have inserted the ID's row.
    */
   boolean isContested(String consumer, Copy copy) {
-    return deadLetters.contains(new Failure(copy.position(), consumer))
-        && reusedIds.contains(new ReusedId(copy.inboxIds().getFirst(), consumer));
+    return deadLetters.contains(InboxId.own(consumer, copy))
+        && reusedIds.contains(InboxId.shared(consumer, copy));
   }
 
-  /** Whether a consumer has dead-lettered this copy because another record has its event ID. */
+  /** Whether a consumer has dead-lettered this event because another record has its ID. */
   boolean isReuse(String consumer, Copy copy) {
-    return reuses.contains(new Failure(copy.position(), consumer));
+    return reuses.contains(InboxId.own(consumer, copy));
   }
 
   /** A dead letter ends the retries. Otherwise, the later record is the further one. */
@@ -180,6 +202,15 @@ final class FailureTopics {
     return copies.stream()
         .flatMap(copy -> Stream.ofNullable(furthest.get(new Failure(copy.position(), group))))
         .reduce(FailureTopics::further);
+  }
+
+  /** Returns the dead letter of these copies if a group has given up each of them. */
+  Optional<Step> deadLetterOfAll(String group, List<Copy> copies) {
+    boolean areAllDead =
+        copies.stream()
+            .map(copy -> furthest.get(new Failure(copy.position(), group)))
+            .allMatch(step -> step != null && step.state() == Step.State.DEAD_LETTER);
+    return areAllDead ? of(group, copies) : Optional.empty();
   }
 
   /** Returns the groups that have moved one of these copies. A record can lack the group's name. */

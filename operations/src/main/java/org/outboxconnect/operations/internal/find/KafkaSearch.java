@@ -13,7 +13,6 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.relay.internal.engine.Partition;
@@ -189,23 +188,13 @@ final class KafkaSearch {
     return times.stream().sorted().toList();
   }
 
-  /** Reads a period. It leaves out the topics that may not be read, and says so. */
   private void read(
       Consumer<byte[], byte[]> consumer, List<TopicPartition> partitions, Period period)
       throws ExecutionException, InterruptedException {
-    if (partitions.isEmpty()) {
-      return;
-    }
     List<byte[]> keys = query.keyBytes();
-    try {
-      reader.read(consumer, partitions, period, record -> visit(record, keys));
+    reader.read(consumer, partitions, period, record -> visit(record, keys));
+    if (!partitions.isEmpty()) {
       periods.add(period);
-    } catch (TopicAuthorizationException denied) {
-      if (!partitions.removeIf(each -> denied.unauthorizedTopics().contains(each.topic()))) {
-        throw denied;
-      }
-      denied.unauthorizedTopics().forEach(topic -> coverage.fail("Topic " + topic, denied));
-      read(consumer, partitions, period);
     }
   }
 

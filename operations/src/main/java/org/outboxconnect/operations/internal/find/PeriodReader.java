@@ -18,6 +18,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.Kafka;
@@ -41,8 +42,30 @@ final class PeriodReader {
     this.coverage = coverage;
   }
 
-  /** Passes the records to the visitor, including some before and after the period. */
+  /**
+   * Passes the records to the visitor, including some before and after the period. Removes the
+   * topics that may not be read from {@code partitions}, says so, and starts again.
+   */
   void read(
+      Consumer<byte[], byte[]> consumer,
+      List<TopicPartition> partitions,
+      Period period,
+      Kafka.Visitor visitor)
+      throws ExecutionException, InterruptedException {
+    while (!partitions.isEmpty()) {
+      try {
+        readAll(consumer, partitions, period, visitor);
+        return;
+      } catch (TopicAuthorizationException denied) {
+        if (!partitions.removeIf(each -> denied.unauthorizedTopics().contains(each.topic()))) {
+          throw denied;
+        }
+        denied.unauthorizedTopics().forEach(topic -> coverage.fail("Topic " + topic, denied));
+      }
+    }
+  }
+
+  private void readAll(
       Consumer<byte[], byte[]> consumer,
       List<TopicPartition> partitions,
       Period period,

@@ -13,8 +13,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.LongSerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -26,7 +30,10 @@ import org.outboxconnect.client.CurrentTransaction;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxProducer;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxConsumer;
+import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.operations.internal.Ctl;
@@ -54,25 +61,44 @@ class FindIT {
   }
 
   private InboxConsumer consume(String topic) {
-    InboxConsumer consumer =
-        InboxConsumer.builder()
-            .kafka(
-                Map.of(
-                    "bootstrap.servers",
-                    Installation.broker().bootstrapServers(),
-                    "group.id",
-                    db.name()))
-            .topics(topic)
-            .dataSource(db.dataSource())
-            .attempts(1)
-            .handler((connection, message) -> {
-              if (message.value().contains("poison")) {
-                throw new IllegalStateException();
-              }
-            })
-            .build();
+    return start(builder(topic).handler(FindIT::failOnPoison));
+  }
+
+  private InboxConsumer.Builder builder(String topic) {
+    String servers = Installation.broker().bootstrapServers();
+    return InboxConsumer.builder()
+        .kafka(Map.of("bootstrap.servers", servers, "group.id", db.name()))
+        .topics(topic)
+        .dataSource(db.dataSource())
+        .attempts(1);
+  }
+
+  private static void failOnPoison(Connection connection, InboxMessage message) {
+    if (message.value().contains("poison")) {
+      throw new IllegalStateException();
+    }
+  }
+
+  private static InboxConsumer start(InboxConsumer.Builder builder) {
+    InboxConsumer consumer = builder.build();
     new Thread(consumer::run).start();
     return consumer;
+  }
+
+  /** Sends a record without the outbox, and returns its offset. */
+  private long send(String key, String id, String value) throws Exception {
+    try (Producer<String, String> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", Installation.broker().bootstrapServers()),
+            new StringSerializer(),
+            new StringSerializer())) {
+      var record = new ProducerRecord<>(db.topic(), key, value);
+      record
+          .headers()
+          .add("eventId", id.getBytes(UTF_8))
+          .add("eventType", "Placed".getBytes(UTF_8));
+      return producer.send(record).get().offset();
+    }
   }
 
   @ParameterizedTest
@@ -228,6 +254,85 @@ class FindIT {
     assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
         .endsWith("kafka delivered", "consumer unknown");
     assertThat(find(1, "--id", id).toString()).doesNotContain("a duplicate");
+  }
+
+  @Test
+  void should_know_a_discarded_reuse_by_a_later_copy_with_a_text_id() throws Exception {
+    db.installSchema();
+    Installation.broker().createTopic(db.topic(), 1);
+    send("a", "order-17", "poison");
+    send("b", "order-17", "fine");
+    send("c", "order-17", "fine");
+    try (InboxConsumer consumer = consumeAnyId()) {
+      db.await("SELECT count(*) = 3 FROM inbox_parked");
+    }
+    db.run("DELETE FROM inbox_parked");
+    send("b", "order-17", "fine");
+    try (InboxConsumer consumer = consumeAnyId()) {
+      db.await("SELECT count(*) > 0 FROM inbox");
+    }
+    assertThat(way(find(1, "--key", "a", "--topic", db.topic()))).endsWith("consumer unknown");
+
+    long copy = send("c", "order-17", "fine");
+    try (Admin admin =
+        Admin.create(Map.of("bootstrap.servers", Installation.broker().bootstrapServers()))) {
+      admin
+          .deleteRecords(
+              Map.of(new TopicPartition(db.topic(), 0), RecordsToDelete.beforeOffset(copy)))
+          .all()
+          .get();
+    }
+    assertThat(way(find(1, "--key", "c", "--topic", db.topic())))
+        .as("after the original has expired")
+        .endsWith("kafka delivered", "consumer unknown");
+  }
+
+  private InboxConsumer consumeAnyId() {
+    return start(
+        builder(db.topic())
+            .identifyBy(IdentifyBy.TOPIC_EVENT_ID_OR_POSITION)
+            .handler(FindIT::failOnPoison));
+  }
+
+  @Test
+  void should_show_a_dead_letter_for_as_long_as_the_inbox_has_it() throws Exception {
+    db.installSchema();
+    Installation.broker().createTopic(db.topic(), 1);
+    String id = Uuid7.SHARED.next().toString();
+    send("a", id, "poison");
+    try (InboxConsumer consumer = consume(db.topic())) {
+      db.await("SELECT count(*) = 1 FROM inbox_parked");
+    }
+    send("b", id, "fine");
+    db.run("INSERT INTO inbox (consumer, message_id) VALUES ('%s', '%s')".formatted(db.name(), id));
+
+    assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
+        .as("after another instance has applied a record with its ID")
+        .endsWith("consumer dead_letter", "consumer unknown");
+    assertThat(way(find(0, "--key", "b", "--topic", db.topic()))).endsWith("consumer applied");
+  }
+
+  @Test
+  void should_advise_to_discard_a_dead_letter_whose_event_a_replay_has_applied() throws Exception {
+    db.installSchema();
+    Installation.broker().createTopic(db.topic(), 1);
+    String id = Uuid7.SHARED.next().toString();
+    send("a", id, "poison");
+    try (InboxConsumer consumer =
+        start(builder(db.topic()).keyPolicy(KeyPolicy.PASS).handler(FindIT::failOnPoison))) {
+      db.await("SELECT count(*) = 1 FROM inbox_parked");
+    }
+    db.ctl()
+        .run("replay", "--topic", db.topic(), "--since=1h", "--for-consumer", db.name(), "--yes")
+        .exits(0);
+    try (InboxConsumer consumer =
+        start(builder(db.topic()).keyPolicy(KeyPolicy.PASS).handler((_, _) -> {}))) {
+      db.await("SELECT count(*) > 0 FROM inbox");
+    }
+
+    JsonNode found = find(1, "--key", "a", "--topic", db.topic());
+    assertThat(way(found)).endsWith("consumer dead_letter", "consumer applied");
+    assertThat(found.toString()).contains("discard it");
   }
 
   @Test

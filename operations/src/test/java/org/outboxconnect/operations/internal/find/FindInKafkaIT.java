@@ -186,6 +186,25 @@ class FindInKafkaIT {
   }
 
   @Test
+  void should_let_a_newer_row_end_a_dead_letter_only_beside_a_further_copy() throws Exception {
+    Installation.broker().createTopic(topic, 1);
+    Installation.broker().createTopic(topic + "-dlt", 1);
+    db.installSchema();
+    String id = idAt(morning);
+    String inbox = db.url(db.postgres().user(), db.postgres().password());
+    String[] options = {"--key", "a", "--consumer-url", inbox};
+    move(send("a", id, morning), "-dlt");
+    send("b", id, morning);
+    recordInInbox(RecordIds.inTopic(topic, UUID.fromString(id)));
+
+    assertThat(way(find(1, options)))
+        .containsExactly("kafka delivered", "consumer dead_letter", "consumer unknown");
+
+    send("a", id, Instant.now());
+    assertThat(way(find(0, options))).endsWith("kafka delivered", "consumer applied");
+  }
+
+  @Test
   void should_not_take_one_row_as_proof_for_records_with_different_keys() throws Exception {
     Installation.broker().createTopic(topic, 1);
     db.installSchema();

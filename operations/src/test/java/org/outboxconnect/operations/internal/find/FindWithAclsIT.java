@@ -62,7 +62,11 @@ class FindWithAclsIT {
                 new StringSerializer())) {
       admin
           .createAcls(
-              List.of(allow("orders", AclOperation.READ), allow("payments", AclOperation.DESCRIBE)))
+              List.of(
+                  allow("orders", AclOperation.READ),
+                  allow("payments", AclOperation.DESCRIBE),
+                  allow("orders-dlt", AclOperation.READ),
+                  allow("orders-retry", AclOperation.DESCRIBE)))
           .all()
           .get();
       String id = Uuid7.SHARED.next().toString();
@@ -89,6 +93,22 @@ class FindWithAclsIT {
       assertThat(
               Found.find(ctl, 0, "--key", "a", "--topic", "orders").get("not_searched").toString())
           .contains("DescribeConfigs");
+
+      for (String topic : List.of("orders-retry", "orders-dlt")) {
+        broker.createTopic(topic, 1);
+        var moved = new ProducerRecord<>(topic, "a", "value");
+        moved
+            .headers()
+            .add("kafka_dlt-original-consumer-group", "stock".getBytes(UTF_8))
+            .add("kafka_dlt-original-topic", "orders".getBytes(UTF_8))
+            .add("kafka_dlt-original-partition", new byte[4])
+            .add("kafka_dlt-original-offset", new byte[8]);
+        producer.send(moved).get();
+      }
+      JsonNode failed = Found.find(ctl, 1, "--key", "a", "--topic", "orders");
+      assertThat(Found.way(failed)).containsExactly("kafka delivered", "consumer dead_letter");
+      assertThat(failed.get("not_searched").toString())
+          .contains("Topic orders-retry could not be searched");
     }
   }
 
