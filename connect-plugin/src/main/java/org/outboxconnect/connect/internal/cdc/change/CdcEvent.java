@@ -232,4 +232,13 @@ public final class CdcEvent extends SourceRecord {
   public boolean isTest() {
     return TopicNaming.TEST_TYPE.equals(aggregateType);
   }
+
+  /**
+   * Hashes only the event's ID. Under exactly-once, Connect uses each record as the key of a map,
+   * and hashing the whole change event would take half of the producer thread's time.
+   */
+  @Override
+  public int hashCode() {
+    return id == null ? super.hashCode() : id.hashCode();
+  }
 }
