@@ -108,9 +108,11 @@ final class Outage implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    connection.close();
     connector.remove();
-    side.awaitIdle(stack.postgres());
+    // An idle slot proves nothing, because a task that reads the table can still open it.
+    await(
+        "SELECT count(*) = 1 FROM pg_stat_activity WHERE datname = current_database() AND backend_type <> 'autovacuum worker'");
+    connection.close();
     try (Connection server = stack.postgres().connect();
         Statement statement = server.createStatement();
         Admin admin = admin()) {
