@@ -21,7 +21,8 @@ import org.outboxconnect.simulation.Schedule.Action;
  * in memory. A seed fixes the setup and every step. {@link Ledger} checks the guarantees after each
  * step; when the faults stop, everything has to be delivered, and the tables have to be empty. An
  * operator then resolves only invalid events, and those without an automatic retry. Finally, a
- * {@link DelayPhase} checks that one more fault delays only what it affects.
+ * {@link DelayPhase} checks that one more fault delays only what it affects, and the sweep has to
+ * find a missed row.
  */
 final class CdcSimulation {
 
@@ -375,6 +376,7 @@ final class CdcSimulation {
         checkTakeover();
       } else {
         checkDelays();
+        checkSweep();
       }
       return ledger;
     } catch (AssertionError | RuntimeException failure) {
@@ -478,6 +480,15 @@ final class CdcSimulation {
     new DelayPhase(schedule, server, broker, worker, writers, ledger)
         .run(schedule.oneOf(disruptions).get());
     addOnlyHealthyWork();
+    runUntil(this::isDrained);
+  }
+
+  /**
+   * Lets the slot miss the last row. Only the sweep can find it, because no later row shows a gap,
+   * and no other fault makes the relay read the table.
+   */
+  private void checkSweep() {
+    writers.loadNewRow();
     runUntil(this::isDrained);
   }
 

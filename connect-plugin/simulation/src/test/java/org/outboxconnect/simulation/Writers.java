@@ -106,9 +106,18 @@ final class Writers {
 
   /** Adds a row with an old position that never passes the slot, as an attached partition does. */
   void loadOldRow() {
-    int number = nextNumber();
+    load(-nextNumber());
+  }
+
+  /** Adds a row with the highest position that never passes the slot. */
+  void loadNewRow() {
+    load(nextNumber());
+  }
+
+  private void load(int number) {
     Event event =
-        new Event(-number, "order", "loaded" + number, Event.Mode.RETAINED, Event.Payload.VALID);
+        new Event(
+            number, "order", "loaded" + Math.abs(number), Event.Mode.RETAINED, Event.Payload.VALID);
     MemoryServer.Transaction transaction = server.begin();
     transaction.isMissed = true;
     server.hasMissedRows = true;
