@@ -67,7 +67,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Turns on the optimising compiler, which nearly halves the time of thousands of seeds. -->
+          <!-- Turns on the optimising compiler, which nearly halves the time of a long search. -->
           <argLine>${test.argLine} -XX:TieredStopAtLevel=4</argLine>
         </configuration>
       </plugin>

@@ -3,6 +3,7 @@ package org.outboxconnect.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,12 +15,23 @@ class PlantedDefectsIT {
   /** Each defect is caught long before. */
   private static final int MAX_SEEDS_PER_DEFECT = 5_000;
 
+  /**
+   * Where the search for a rare defect begins, to save minutes. If a change of the simulation moves
+   * the defect to another seed, the search continues from there.
+   */
+  private static final Map<Defect, Long> FIRST_SEEDS =
+      Map.of(
+          Defect.TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE, 478L,
+          Defect.HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE, 828L,
+          Defect.COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE, 1_358L,
+          Defect.TAKES_A_BASELINE_BESIDE_OPEN_WRITERS, 271L);
+
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void should_catch(Defect defect) {
     Throwable failure = null;
-    long seed = 0;
-    while (!shows(failure, defect) && seed < MAX_SEEDS_PER_DEFECT) {
+    long seed = FIRST_SEEDS.getOrDefault(defect, 1L) - 1;
+    for (int tried = 0; tried < MAX_SEEDS_PER_DEFECT && !shows(failure, defect); tried++) {
       seed++;
       failure = catchThrowable(new CdcSimulation(seed, defect)::run);
     }
