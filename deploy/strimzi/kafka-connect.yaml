@@ -15,7 +15,7 @@ spec:
   offsetStorageTopic: outbox-connect-offsets
   statusStorageTopic: outbox-connect-status
   # The target "strimzi" of deploy/Dockerfile, and the Kafka version of its base image.
-  image: registry.example.com/outbox-connect-strimzi:0.10.0
+  image: registry.example.com/outbox-connect-strimzi:0.11.0
   version: 4.4.0
   resources:
     requests: {cpu: 500m, memory: 2Gi}

@@ -11,7 +11,7 @@ repositories {
 }
 
 dependencies {
-    implementation(platform("org.outboxconnect:outbox-bom:0.10.0"))
+    implementation(platform("org.outboxconnect:outbox-bom:0.11.0"))
     implementation("org.outboxconnect:outbox-spring-boot-starter")
 }
 // sample: end

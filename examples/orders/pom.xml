@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <outbox.version>0.10.0</outbox.version>
+    <outbox.version>0.11.0</outbox.version>
     <!-- A service is not a library for a Maven repository. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
