@@ -19,6 +19,12 @@ public final class HeaderNames {
   public static final String REPLAY_FOR = "outboxReplayFor";
   public static final String REPLAY_SOURCE = "outboxReplaySource";
 
+  /**
+   * Says what becomes of the events that the consumer in {@link #REPLAY_FOR} writes while it
+   * applies a copy. The value is {@code publish} or {@code drop}.
+   */
+  public static final String REPLAY_FOLLOW_UPS = "outboxReplayFollowUps";
+
   private static final String DEBEZIUM = "__debezium";
   private static final String CONNECT = "__connect";
 
@@ -26,7 +32,8 @@ public final class HeaderNames {
   private static final Set<String> OURS = Set.of(ID, EVENT_ID, EVENT_TYPE, CREATED_AT);
 
   /** The headers that a replay adds. A replay sends events again that were already published. */
-  public static final Set<String> REPLAY = Set.of(REPLAY_ID, REPLAY_FOR, REPLAY_SOURCE);
+  public static final Set<String> REPLAY =
+      Set.of(REPLAY_ID, REPLAY_FOR, REPLAY_SOURCE, REPLAY_FOLLOW_UPS);
 
   private HeaderNames() {}
 
