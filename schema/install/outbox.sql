@@ -661,8 +661,10 @@ EXECUTE pg_catalog.replace($source$
 -- outbox_replay_start inserts the row of a replay, and outbox_replay_step and outbox_replay_cancel update it.
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
--- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
---   event as a duplicate. If the column is NULL, every inbox that has already recorded the event skips it.
+-- - "for_consumer" names the one consumer that is to apply the events again. All other consumers skip them. If the column is
+--   NULL, every inbox that has already recorded the event skips it.
+-- - "follow_ups" is sent in the record header outboxReplayFollowUps. It says what becomes of the events that this consumer
+--   writes while it applies them. It is NULL without a consumer, and in a replay that began before outbox V43.
 -- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
 --   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
 --   replay reached them.
@@ -679,6 +681,7 @@ CREATE TABLE outbox_replays (
   started_at   timestamptz NOT NULL DEFAULT now(),
   ended_at     timestamptz,
   rate         integer     CHECK (rate >= 0),
+  follow_ups   text        CHECK (follow_ups IN ('publish', 'drop')),
 
   CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
 );
@@ -7998,10 +8001,10 @@ AS $function$
     ('function', 'outbox_replay_events', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass'),
     ('function', 'outbox_replay_fits', 'text, text, jsonb'),
     ('table', 'outbox_replay_queue', 'outbox_table, position, id, created_at'),
-    ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text'),
+    ('function', 'outbox_replay_start', 'uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text, text'),
     ('function', 'outbox_replay_step', 'integer, regclass'),
     ('function', 'outbox_replay_unmarked', ''),
-    ('table', 'outbox_replays', 'id, outbox_table, label, for_consumer, events, sent, state, started_by, started_at, ended_at, rate'),
+    ('table', 'outbox_replays', 'id, outbox_table, label, for_consumer, events, sent, state, started_by, started_at, ended_at, rate, follow_ups'),
     ('function', 'outbox_report_adoption', 'outbox_adoptions'),
     ('function', 'outbox_report_grants', 'regclass'),
     ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
@@ -8088,7 +8091,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 42 -- of Outbox Connect
+  SELECT 43 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -10644,14 +10647,16 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
 -- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,
--- that consumer applies the events once more, and all other consumers still skip them.
+-- that consumer applies the events once more, and all other consumers skip them. "follow_ups" then says whether the events
+-- that it writes meanwhile are published or dropped. Such a replay must not include a discarded event, because the other
+-- consumers have never received it.
 --
 -- outbox_cleanup does not delete rows that are in the queue, but it cannot see the new entries before this transaction
 -- commits. The function therefore takes an advisory lock that makes outbox_cleanup wait until then.
 CREATE FUNCTION outbox_replay_start(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',
-  for_consumer text DEFAULT NULL, label text DEFAULT NULL
+  for_consumer text DEFAULT NULL, label text DEFAULT NULL, follow_ups text DEFAULT NULL
 ) RETURNS uuid
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10673,10 +10678,16 @@ BEGIN
       MESSAGE = 'Expected a consumer name of 1 to 200 characters, without surrounding whitespace.',
       HINT = 'Use the name in column consumer of its inbox.';
   END IF;
+  IF (for_consumer IS NULL) <> (follow_ups IS NULL) OR follow_ups NOT IN ('publish', 'drop') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'Expected for_consumer together with follow_ups, which is publish or drop.',
+      HINT = 'If the consumer has already published the events that it writes while it applies these, use drop.';
+  END IF;
   -- outbox_cleanup cannot see the queue before this transaction commits.
   PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_replay', outbox::oid::bigint));
-  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer) VALUES (replay, outbox, label, for_consumer)
-  ON CONFLICT DO NOTHING;
+  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer, follow_ups)
+  VALUES (replay, outbox, label, for_consumer, follow_ups) ON CONFLICT DO NOTHING;
   IF NOT FOUND THEN
     RAISE EXCEPTION USING
       ERRCODE = 'object_in_use',
@@ -10693,13 +10704,21 @@ BEGIN
       MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
       HINT = 'Leave it out of the selection, or shorten its headers.';
   END IF;
+  IF for_consumer IS NOT NULL AND EXISTS (
+    SELECT FROM outbox_home.outbox_replay_queue JOIN outbox_home.outbox_discarded USING (outbox_table, id) WHERE outbox_table = outbox)
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = 'Cannot replay a discarded event for one consumer, because no other consumer has received it.',
+      HINT = 'Replay it without for_consumer.';
+  END IF;
   UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
   RETURN replay;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text) IS
-  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';
+COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text, text) IS
+  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again, and follow_ups must then be `publish` or `drop`. It cannot check whether a topic is compacted. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -10712,7 +10731,7 @@ EXECUTE pg_catalog.replace($source$
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
 --    publish them.
 -- 3. It hands the events to the relay, by inserting copies of them. Each event gets the header outboxReplayId.
---    If the replay is for one consumer, each event also gets the header outboxReplayFor.
+--    If the replay is for one consumer, each event also gets the headers outboxReplayFor and outboxReplayFollowUps.
 -- 4. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
@@ -10741,7 +10760,8 @@ BEGIN
   SELECT array_agg(id ORDER BY position, id), array_agg(created_at ORDER BY position, id) INTO ids, times FROM taken;
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
-  added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
+  added := jsonb_strip_nulls(jsonb_build_object(
+    'outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer, 'outboxReplayFollowUps', replay.follow_ups));
   handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
 
   UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
@@ -10789,7 +10809,7 @@ BEGIN
   EXECUTE format(
     $sql$INSERT INTO %1$s (%2$s, transient, id, headers)
      SELECT %2$s, $5, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
-            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
+            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor' - 'outboxReplayFollowUps') || $3 || jsonb_build_object(
               '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
      FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
      ORDER BY outbox_number$sql$, outbox, columns)

@@ -4,14 +4,16 @@
 --
 -- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
 -- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,
--- that consumer applies the events once more, and all other consumers still skip them.
+-- that consumer applies the events once more, and all other consumers skip them. "follow_ups" then says whether the events
+-- that it writes meanwhile are published or dropped. Such a replay must not include a discarded event, because the other
+-- consumers have never received it.
 --
 -- outbox_cleanup does not delete rows that are in the queue, but it cannot see the new entries before this transaction
 -- commits. The function therefore takes an advisory lock that makes outbox_cleanup wait until then.
 CREATE FUNCTION outbox_replay_start(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',
-  for_consumer text DEFAULT NULL, label text DEFAULT NULL
+  for_consumer text DEFAULT NULL, label text DEFAULT NULL, follow_ups text DEFAULT NULL
 ) RETURNS uuid
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -33,10 +35,16 @@ BEGIN
       MESSAGE = 'Expected a consumer name of 1 to 200 characters, without surrounding whitespace.',
       HINT = 'Use the name in column consumer of its inbox.';
   END IF;
+  IF (for_consumer IS NULL) <> (follow_ups IS NULL) OR follow_ups NOT IN ('publish', 'drop') THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'Expected for_consumer together with follow_ups, which is publish or drop.',
+      HINT = 'If the consumer has already published the events that it writes while it applies these, use drop.';
+  END IF;
   -- outbox_cleanup cannot see the queue before this transaction commits.
   PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_replay', outbox::oid::bigint));
-  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer) VALUES (replay, outbox, label, for_consumer)
-  ON CONFLICT DO NOTHING;
+  INSERT INTO outbox_home.outbox_replays (id, outbox_table, label, for_consumer, follow_ups)
+  VALUES (replay, outbox, label, for_consumer, follow_ups) ON CONFLICT DO NOTHING;
   IF NOT FOUND THEN
     RAISE EXCEPTION USING
       ERRCODE = 'object_in_use',
@@ -53,10 +61,18 @@ BEGIN
       MESSAGE = format('Event %s is too large for the replay headers: its aggregate ID, event type and headers exceed 64,000 bytes.', too_large),
       HINT = 'Leave it out of the selection, or shorten its headers.';
   END IF;
+  IF for_consumer IS NOT NULL AND EXISTS (
+    SELECT FROM outbox_home.outbox_replay_queue JOIN outbox_home.outbox_discarded USING (outbox_table, id) WHERE outbox_table = outbox)
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = 'Cannot replay a discarded event for one consumer, because no other consumer has received it.',
+      HINT = 'Replay it without for_consumer.';
+  END IF;
   UPDATE outbox_home.outbox_replays SET events = queued WHERE id = replay;
   RETURN replay;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text) IS
-  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';
+COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with time zone, timestamp with time zone, regclass, text, text, text) IS
+  'Queues the matching retained events for outbox_replay_step, and returns the ID of the replay. Only the inbox of for_consumer applies them again, and follow_ups must then be `publish` or `drop`. It cannot check whether a topic is compacted. An outbox has at most one unfinished replay. Cleanup keeps queued rows and their partitions.';

@@ -7,7 +7,7 @@
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
 --    publish them.
 -- 3. It hands the events to the relay, by inserting copies of them. Each event gets the header outboxReplayId.
---    If the replay is for one consumer, each event also gets the header outboxReplayFor.
+--    If the replay is for one consumer, each event also gets the headers outboxReplayFor and outboxReplayFollowUps.
 -- 4. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
@@ -36,7 +36,8 @@ BEGIN
   SELECT array_agg(id ORDER BY position, id), array_agg(created_at ORDER BY position, id) INTO ids, times FROM taken;
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
-  added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
+  added := jsonb_strip_nulls(jsonb_build_object(
+    'outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer, 'outboxReplayFollowUps', replay.follow_ups));
   handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
 
   UPDATE outbox_home.outbox_replays SET sent = sent + handed_over WHERE id = replay.id;
@@ -84,7 +85,7 @@ BEGIN
   EXECUTE format(
     $sql$INSERT INTO %1$s (%2$s, transient, id, headers)
      SELECT %2$s, $5, ($4 || lpad(to_hex(outbox_number), 8, '0'))::uuid,
-            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor') || $3 || jsonb_build_object(
+            jsonb_build_object('__outbox.id', id) || (headers - 'outboxReplayFor' - 'outboxReplayFollowUps') || $3 || jsonb_build_object(
               '__outbox.eventId', id, '__outbox.createdAt', to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'))
      FROM unnest($1, $2) WITH ORDINALITY AS given (id, created_at, outbox_number) JOIN %1$s USING (id, created_at)
      ORDER BY outbox_number$sql$, outbox, columns)

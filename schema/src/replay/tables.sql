@@ -2,8 +2,10 @@
 -- outbox_replay_start inserts the row of a replay, and outbox_replay_step and outbox_replay_cancel update it.
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
--- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
---   event as a duplicate. If the column is NULL, every inbox that has already recorded the event skips it.
+-- - "for_consumer" names the one consumer that is to apply the events again. All other consumers skip them. If the column is
+--   NULL, every inbox that has already recorded the event skips it.
+-- - "follow_ups" is sent in the record header outboxReplayFollowUps. It says what becomes of the events that this consumer
+--   writes while it applies them. It is NULL without a consumer, and in a replay that began before outbox V43.
 -- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
 --   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
 --   replay reached them.
@@ -20,6 +22,7 @@ CREATE TABLE outbox_replays (
   started_at   timestamptz NOT NULL DEFAULT now(),
   ended_at     timestamptz,
   rate         integer     CHECK (rate >= 0),
+  follow_ups   text        CHECK (follow_ups IN ('publish', 'drop')),
 
   CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
 );

@@ -87,15 +87,18 @@ class ReplayIT {
     appendPublished("outbox", 5);
     delivered("id");
     List<String> before = database.texts(ROWS);
-    String replay = database.texts("SELECT outbox_replay_start(for_consumer => 'a''b')").get(0);
+    String replay =
+        database
+            .texts("SELECT outbox_replay_start(for_consumer => 'a''b', follow_ups => 'drop')")
+            .get(0);
 
     assertThat(database.texts(STEP)).containsExactly("2");
 
     assertThat(
             database.texts(
-                "SELECT headers ->> 'outboxReplayId', headers ->> 'outboxReplayFor' FROM outbox WHERE transient"))
+                "SELECT headers ->> 'outboxReplayId', headers ->> 'outboxReplayFor', headers ->> 'outboxReplayFollowUps' FROM outbox WHERE transient"))
         .hasSize(2)
-        .containsOnly(replay + "|a'b");
+        .containsOnly(replay + "|a'b|drop");
     assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2");
     assertThat(database.texts(ROWS)).isEqualTo(before);
     assertThatThrownBy(() -> database.run("SELECT outbox_replay_start()"))
@@ -107,6 +110,27 @@ class ReplayIT {
     assertThat(delivered("payload")).containsExactly("3", "4", "5");
     assertThat(database.texts("SELECT state, sent FROM outbox_replays"))
         .containsExactly("completed|5");
+  }
+
+  @Test
+  void should_label_only_delivered_events_and_inherit_no_label() throws SQLException {
+    database = TestDatabase.withOutboxAndSlot(19);
+    appendPublished("outbox", 2);
+    database.run(
+        "UPDATE outbox SET headers = jsonb_build_object('outboxReplayFor', 'a', 'outboxReplayFollowUps', 'drop')",
+        "INSERT INTO outbox_discarded SELECT 'outbox', id FROM outbox WHERE payload = '2'");
+    String start = "SELECT outbox_replay_start(ARRAY(SELECT id FROM outbox)%s)";
+
+    assertThatThrownBy(() -> database.run(start.formatted(", for_consumer => 'a'")))
+        .hasMessageContaining("together with follow_ups");
+    assertThatThrownBy(
+            () -> database.run(start.formatted(", for_consumer => 'a', follow_ups => 'drop'")))
+        .hasMessageContaining("discarded event");
+    database.run(start.formatted(""), STEP);
+
+    assertThat(database.texts("SELECT headers FROM outbox WHERE transient"))
+        .hasSize(2)
+        .noneMatch(headers -> headers.contains("outboxReplayFo"));
   }
 
   @Test

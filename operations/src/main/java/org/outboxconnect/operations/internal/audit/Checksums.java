@@ -10,11 +10,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.records.internal.header.CloudEvents;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSelection;
@@ -46,8 +49,10 @@ final class Checksums {
    * by that header.
    */
   private static final Set<String> IGNORED =
-      Set.of(
-          "traceparent", "tracestate", "baggage", "outboxReplayId", "outboxReplayFor", "eventId");
+      Stream.concat(
+              Stream.of("traceparent", "tracestate", "baggage", "eventId"),
+              HeaderNames.REPLAY.stream())
+          .collect(Collectors.toUnmodifiableSet());
 
   private final HeaderSelection selection;
   private final List<Map<String, Integer>> shapes = new ArrayList<>(List.of(Map.of()));

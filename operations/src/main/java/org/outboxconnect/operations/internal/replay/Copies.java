@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.replay;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.outboxconnect.contract.internal.HeaderNames.REPLAY_FOLLOW_UPS;
 import static org.outboxconnect.contract.internal.HeaderNames.REPLAY_FOR;
 import static org.outboxconnect.contract.internal.HeaderNames.REPLAY_ID;
 import static org.outboxconnect.contract.internal.HeaderNames.REPLAY_SOURCE;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.ReplayCopies;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Line;
+import org.outboxconnect.storeadmin.internal.Replays.Target;
 
 /**
  * Writes and reads the <i>copies</i>, which are the records that a replay from Kafka sends.
@@ -58,8 +60,12 @@ final class Copies {
       }
     }
     headers.add(REPLAY_ID, job.id().getBytes(UTF_8));
-    if (job.consumer() != null) {
-      headers.add(REPLAY_FOR, job.consumer().getBytes(UTF_8));
+    Target target = job.target();
+    if (target != null) {
+      headers.add(REPLAY_FOR, target.consumer().getBytes(UTF_8));
+      if (target.followUps() != null) {
+        headers.add(REPLAY_FOLLOW_UPS, target.followUps().getBytes(UTF_8));
+      }
     }
     String position =
         ReplayCopies.sourcePrefix(original.topic(), original.partition()) + original.offset();
@@ -82,7 +88,10 @@ final class Copies {
     try {
       Line line = new Line(source.substring(prefix.length()));
       return Optional.of(
-          new Source(id, line.number(), line.hasMore() ? Job.decode(id, line) : null));
+          new Source(
+              id,
+              line.number(),
+              line.hasMore() ? Job.decode(id, header(record, REPLAY_FOLLOW_UPS), line) : null));
     } catch (IllegalArgumentException
         | ArithmeticException
         | NoSuchElementException

@@ -9,6 +9,7 @@ import org.outboxconnect.contract.internal.Line;
 import org.outboxconnect.operations.internal.replay.SourceTopic.Range;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.Replays.Run;
+import org.outboxconnect.storeadmin.internal.Replays.Target;
 
 /**
  * Everything that a replay from Kafka fixes at its start, and needs in order to resume. The
@@ -16,6 +17,8 @@ import org.outboxconnect.storeadmin.internal.Replays.Run;
  *
  * @param id the value of the header {@code outboxReplayId}
  * @param command a hash of the {@link Selection#label} and the consumer
+ * @param target its answer about follow-up events is not encoded, because each copy has it in a
+ *     header
  * @param selection has absolute times
  * @param records the number of selected records
  * @param ranges by partition, the offsets from the first selected record to the last
@@ -24,19 +27,19 @@ record Job(
     String id,
     String topicId,
     String command,
-    @Nullable String consumer,
+    @Nullable Target target,
     OutboxAdmin.Selection selection,
     Instant startedAt,
     int rate,
     long records,
     Map<Integer, Range> ranges) {
 
-  static Job decode(String id, Line line) {
+  static Job decode(String id, @Nullable String followUps, Line line) {
     return new Job(
         id,
         line.text(),
         line.text(),
-        line.optional().orElse(null),
+        line.optional().map(consumer -> new Target(consumer, followUps)).orElse(null),
         new OutboxAdmin.Selection(
             line.optional().map(ids -> List.of(ids.split(",", -1))).orElse(null),
             null,
@@ -61,7 +64,7 @@ record Job(
   String encode() {
     String ids = selection.ids() == null ? null : String.join(",", selection.ids());
     StringBuilder text =
-        new StringBuilder(Line.of(topicId, command, consumer, ids, selection.aggregateId()))
+        new StringBuilder(Line.of(topicId, command, consumer(), ids, selection.aggregateId()))
             .append(' ')
             .append(Line.of(selection.eventType(), selection.since(), selection.until()))
             .append(' ')
@@ -72,15 +75,31 @@ record Job(
   }
 
   Job withRecords(long count, Map<Integer, Range> offsets) {
-    return new Job(id, topicId, command, consumer, selection, startedAt, rate, count, offsets);
+    return new Job(id, topicId, command, target, selection, startedAt, rate, count, offsets);
+  }
+
+  Job withTarget(@Nullable Target other) {
+    return new Job(id, topicId, command, other, selection, startedAt, rate, records, ranges);
+  }
+
+  @Nullable String consumer() {
+    return target == null ? null : target.consumer();
   }
 
   Job withRate(int limit) {
-    return new Job(id, topicId, command, consumer, selection, startedAt, limit, records, ranges);
+    return new Job(id, topicId, command, target, selection, startedAt, limit, records, ranges);
   }
 
   /** Describes the replay in the form that the output also has for a replay of rows. */
   Run toRun(String state, long sent) {
-    return new Run(id, state, null, consumer, records, sent, startedAt);
+    return new Run(
+        id,
+        state,
+        null,
+        consumer(),
+        records,
+        sent,
+        startedAt,
+        target == null ? null : target.followUps());
   }
 }

@@ -24,6 +24,8 @@ import org.outboxconnect.operations.internal.replay.History.Earlier;
 import org.outboxconnect.operations.internal.replay.SourceTopic.Range;
 import org.outboxconnect.operations.internal.server.Kafka;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.Replays.Run;
+import org.outboxconnect.storeadmin.internal.Replays.Target;
 
 /**
  * Plans a replay from Kafka, which appends copies of a topic's records to that topic. It derives
@@ -71,13 +73,15 @@ final class KafkaReplay {
       from = now.minus(MIN_SEARCH);
     }
     Map<Integer, Range> ranges = topic.since(from);
-    String command = Line.of(request.selection().label(), request.consumer());
+    String consumer = request.consumer();
+    String command = Line.of(request.selection().label(), consumer);
     Job job =
         new Job(
             UUID.randomUUID().toString(),
             topic.id(),
             UUID.nameUUIDFromBytes(command.getBytes(UTF_8)).toString(),
-            request.consumer(),
+            // The operator is asked later. Until then, measure the copies with the longer answer.
+            consumer == null ? null : new Target(consumer, Request.PUBLISH),
             selection,
             now,
             request.rateOr(Pace.DEFAULT_RATE),
@@ -131,11 +135,17 @@ final class KafkaReplay {
   boolean planRepetition(Draft draft) throws ExecutionException, InterruptedException {
     Earlier same =
         draft.history().latest(job -> job.command().equals(draft.job().command())).orElse(null);
-    if (same == null || (request.isAgain() && !canResume(same))) {
+    if (same == null) {
       return false;
-    } else if (same.unsent().isEmpty()) {
+    }
+    Run run = same.job().toRun("completed", same.sent());
+    if (request.isAgain() && (request.contradicts(run) || !canResume(same))) {
+      return false;
+    }
+    request.requireAnswerOf(run, "add --again");
+    if (same.unsent().isEmpty()) {
       output.field("source", "kafka");
-      output.field("replay", same.job().toRun("completed", same.sent()));
+      output.field("replay", run);
       plan.note(
           "The same command replayed %d records from Kafka at %s. Add --again to replay once more."
               .formatted(same.sent(), same.job().startedAt()));
@@ -161,6 +171,7 @@ final class KafkaReplay {
       throw expired(job, earlier.sent());
     }
     rest.requireFit();
+    Request.showTypes(output, rest.eventTypes());
     if (job.selection().since() != null) {
       plan.note("The replay keeps its start, %s.".formatted(job.selection().since()));
     }
@@ -171,12 +182,11 @@ final class KafkaReplay {
           requireSameTopic();
           send(job, earlier.sent(), rest);
         });
-    Request.warn(plan, job.consumer());
+    Request.warn(plan, job.target());
   }
 
   /** Plans a new replay. With {@code --again}, it replaces an unfinished one of another command. */
   void planNew(Draft draft) throws ExecutionException, InterruptedException {
-    Job job = draft.job();
     Survey survey = draft.survey();
     Earlier latest = draft.history().latest(_ -> true).orElse(null);
     if (latest != null && !request.isAgain() && canResume(latest)) {
@@ -190,7 +200,9 @@ final class KafkaReplay {
     reportOmissions(draft);
     requireMatches(survey);
     survey.requireFit();
-    output.table("topics", List.of(new RowReplay.Topic(topic.name(), job.records())));
+    output.table("topics", List.of(new RowReplay.Topic(topic.name(), survey.selected())));
+    Request.showTypes(output, survey.eventTypes());
+    Job job = draft.job().withTarget(request.target(plan.context().terminal()));
     plan.step(
         "Publish %d records of topic [%s] again, %s"
             .formatted(job.records(), topic.name(), new Pace(job.rate())),
@@ -199,7 +211,7 @@ final class KafkaReplay {
           requireNoNewReplay(draft.searched());
           send(job, 0, survey);
         });
-    Request.warn(plan, job.consumer());
+    Request.warn(plan, job.target());
     if (job.consumer() != null) {
       draft
           .history()

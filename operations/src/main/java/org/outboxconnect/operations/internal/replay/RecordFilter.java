@@ -82,8 +82,10 @@ final class RecordFilter {
 
   private boolean hasEventType(ConsumerRecord<byte[], byte[]> record) {
     String wanted = selection.eventType();
-    return wanted == null
-        || wanted.equals(
-            requireNonNullElse(Copies.header(record, HeaderNames.EVENT_TYPE), PRODUCED));
+    return wanted == null || wanted.equals(eventTypeOf(record));
+  }
+
+  static String eventTypeOf(ConsumerRecord<byte[], byte[]> record) {
+    return requireNonNullElse(Copies.header(record, HeaderNames.EVENT_TYPE), PRODUCED);
   }
 }

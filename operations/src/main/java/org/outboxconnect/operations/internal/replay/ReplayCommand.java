@@ -42,9 +42,18 @@ public final class ReplayCommand extends Subcommand {
   private @Nullable String consumer;
 
   @Option(
+      names = "--follow-ups",
+      paramLabel = "publish|drop",
+      order = 11,
+      description =
+          "What becomes of the events that the consumer writes while it applies these again. A new"
+              + " replay with --for-consumer needs it, or asks in a terminal.")
+  private @Nullable String followUps;
+
+  @Option(
       names = "--consumer-url",
       paramLabel = "URL",
-      order = 11,
+      order = 12,
       description =
           "The database of --for-consumer, in a form of --url. The replay is refused if its inbox"
               + " does not know that consumer.")
@@ -53,35 +62,43 @@ public final class ReplayCommand extends Subcommand {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      order = 12,
+      order = 13,
       description =
           "Events per second; 0 for no limit. Default: 1000, or the last rate of a resumed replay.")
   private @Nullable Integer rate;
 
   @Option(
       names = "--again",
-      order = 13,
+      order = 14,
       description = "Replay even though the same command has completed before.")
   private boolean again;
 
   @Option(
       names = "--resume",
-      order = 14,
+      order = 15,
       description = "Continue the unfinished replay. For one from Kafka, add --topic.")
   private boolean resume;
 
   @Option(
       names = "--cancel",
-      order = 15,
+      order = 16,
       description = "End the unfinished replay without sending its other events.")
   private boolean cancel;
 
   @Option(
       names = "--topic-pattern",
       paramLabel = "PATTERN",
-      order = 16,
+      order = 17,
       description = "For the plan and for --topic. " + Routing.PATTERN_HELP)
   private @Nullable String topicPattern;
+
+  @Option(
+      names = "--not-compacted",
+      order = 18,
+      description =
+          "Confirm that no topic is compacted. A replay of rows needs it without"
+              + " --bootstrap-server, or if a topic does not exist.")
+  private boolean notCompacted;
 
   @Mixin private OutboxOption outboxOption = new OutboxOption();
   @Mixin private ChangeOptions change = new ChangeOptions();
@@ -90,10 +107,12 @@ public final class ReplayCommand extends Subcommand {
   protected ExitCode run(Context context) throws Exception {
     checkOptions();
     String topic = selection.topic();
-    Request request = new Request(mode(), selection, consumer, rate, topicPattern);
+    Request request =
+        new Request(mode(), selection, consumer, followUps, rate, topicPattern, notCompacted);
     Plan plan = new Plan(context);
     Output output = context.output();
-    List.of("topics", "aggregate_types").forEach(name -> output.field(name, List.of()));
+    List.of("topics", "aggregate_types", "event_types")
+        .forEach(name -> output.field(name, List.of()));
     output.field("discarded", 0);
     if (consumer != null && consumerUrl != null) {
       new ConsumerCheck(plan, consumer).inDatabase(consumerUrl);
@@ -142,6 +161,9 @@ public final class ReplayCommand extends Subcommand {
           "give one, with no selection other than --topic");
     } else if (consumerUrl != null && consumer == null) {
       throw CommandException.usage("--consumer-url needs --for-consumer", "add it");
+    } else if (followUps != null && (consumer == null || !Request.ANSWERS.contains(followUps))) {
+      throw CommandException.usage(
+          "--follow-ups must be publish or drop, and needs --for-consumer", "correct or remove it");
     } else if (!resume && !cancel && selection.isEmpty()) {
       throw CommandException.usage(
           "No events are selected",

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.connect.Connector;
 import org.outboxconnect.operations.internal.audit.Routing;
@@ -21,6 +22,7 @@ import org.outboxconnect.schema.internal.admin.PostgresReplays;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.Replays;
 import org.outboxconnect.storeadmin.internal.Replays.Run;
+import org.outboxconnect.storeadmin.internal.Replays.Target;
 
 /** Plans a replay of the rows that an outbox retains. The relay sends their events. */
 final class RowReplay {
@@ -94,7 +96,7 @@ final class RowReplay {
    * Plans what the earlier replays of rows leave to do. Returns false if the command is to start a
    * new replay.
    */
-  boolean planKnown() throws SQLException {
+  boolean planKnown() throws SQLException, ExecutionException, InterruptedException {
     output.field("source", "rows");
     if (!(replays instanceof PostgresReplays) && outbox.installation().isPresent()) {
       output.warning(
@@ -113,12 +115,14 @@ final class RowReplay {
             "Another replay of %s has not finished".formatted(outbox.name()),
             "run " + outboxctl("replay --resume") + ", or " + outboxctl("replay --cancel"));
       }
+      request.requireAnswerOf(running, "first run " + outboxctl("replay --cancel"));
       planUnfinished(running);
     } else if (request.isAboutUnfinished()) {
       plan.note(
           "%s has no unfinished replay. For a replay from Kafka, add --topic."
               .formatted(outbox.name()));
     } else if (!request.isAgain() && earlier != null && earlier.state().equals("completed")) {
+      request.requireAnswerOf(earlier, "add --again");
       output.field("replay", earlier);
       plan.note(
           "The same command replayed %d events at %s. Add --again to replay once more."
@@ -129,21 +133,24 @@ final class RowReplay {
     return true;
   }
 
-  void planNew(OutboxAdmin.Selection events) throws SQLException {
+  void planNew(OutboxAdmin.Selection events)
+      throws SQLException, ExecutionException, InterruptedException {
+    Target target = request.target(context.terminal());
     Replays.Prepared prepared =
-        replays.prepare(events, request.selection().label(), request.consumer(), request.isAgain());
+        replays.prepare(events, request.selection().label(), target, request.isAgain());
     requireCarried(events);
     if (prepared.sent() > 0 && prepared.events().isEmpty()) {
       plan.note(
           "The same command has replayed all matching events. Add --again to replay them once more.");
       return;
     }
-    long total = show(prepared);
+    long total = count(prepared);
+    CompactedTopics compacted = survey(prepared.rows(), target, null);
     Pace pace = new Pace(request.rateOr(Pace.DEFAULT_RATE));
     plan.step(
         "Publish %d events of %s again, %s".formatted(total, outbox.name(), pace),
-        () -> pace.send(output, replays, prepared.start().get()));
-    Request.warn(plan, request.consumer());
+        () -> compacted.guard(() -> pace.send(output, replays, prepared.start().get())));
+    Request.warn(plan, target);
     if (prepared.sent() > 0) {
       plan.warn(
           "An unrecorded run of this command has sent %d events. If it completed, the others are newer ones."
@@ -151,29 +158,38 @@ final class RowReplay {
     }
   }
 
-  private void planUnfinished(Run run) throws SQLException {
+  private void planUnfinished(Run run)
+      throws SQLException, ExecutionException, InterruptedException {
     long left = run.events() - run.sent();
     if (request.mode() == Mode.CANCEL) {
       plan.step(
           "Cancel replay %s, leaving up to %d events unsent".formatted(run.id(), left),
           () -> output.field("replay", replays.cancel(run)));
+      plan.warn(
+          "In a compacted topic, a key keeps an old state if the replay has sent only its older events. [Hint: replay such keys in full]");
     } else {
       requireCarried(null);
+      CompactedTopics compacted = survey(replays.unsent(run), run.target(), run.id());
       Pace pace = new Pace(request.rateOr(replays.rate(run).orElse(Pace.DEFAULT_RATE)));
       plan.step(
           "Resume replay %s: publish its last %d events, %s".formatted(run.id(), left, pace),
-          () -> pace.send(output, replays, run));
-      Request.warn(plan, run.forConsumer());
+          () -> compacted.guard(() -> pace.send(output, replays, run)));
+      Request.warn(plan, run.target());
     }
   }
 
   /**
-   * Prints the number of selected events for each topic, and returns their total. Refuses if no
-   * event matches, or if some of the IDs given with {@code --id} match no event.
+   * Returns the number of selected events. Refuses if no event matches, or if some of the IDs given
+   * with {@code --id} match no event.
    */
-  private long show(Replays.Prepared prepared) throws SQLException {
+  private long count(Replays.Prepared prepared) throws SQLException {
     output.field("discarded", prepared.discarded());
-    if (prepared.discarded() > 0) {
+    if (prepared.discarded() > 0 && request.selection().distinctIds() > 0) {
+      throw CommandException.refused(
+          "%d of the events were discarded, so no other consumer has received them, and each would skip their copies"
+              .formatted(prepared.discarded()),
+          "replay those without --for-consumer");
+    } else if (prepared.discarded() > 0) {
       output.warning(
           "The replay omits %d discarded event(s). [Hint: to send one, select it with --id]"
               .formatted(prepared.discarded()));
@@ -187,21 +203,61 @@ final class RowReplay {
               .formatted(total, request.selection().distinctIds()),
           NOT_RETAINED);
     }
-    Routing names = routing();
-    Map<String, Long> topics = new TreeMap<>();
-    prepared
-        .events()
-        .forEach((type, events) -> topics.merge(names.topicOf(type), events, Long::sum));
-    output.message(names.describe());
-    output.table(
-        "topics",
-        topics.entrySet().stream().map(each -> new Topic(each.getKey(), each.getValue())).toList());
     output.field(
         "aggregate_types",
         prepared.events().entrySet().stream()
             .map(each -> new Type(each.getKey(), each.getValue()))
             .toList());
     return total;
+  }
+
+  /**
+   * Prints the number of events for each topic and each event type. Refuses if they could change a
+   * compacted topic.
+   *
+   * @param resumed the ID of the replay, if it has already started
+   */
+  private CompactedTopics survey(
+      Replays.Rows rows, @Nullable Target target, @Nullable String resumed)
+      throws SQLException, ExecutionException, InterruptedException {
+    Routing names = routing();
+    Map<String, Long> topics = new TreeMap<>();
+    Map<String, Long> eventTypes = new TreeMap<>();
+    rows.forEach(row -> {
+      topics.merge(RowRecords.topicOf(row, names), 1L, Long::sum);
+      eventTypes.merge(row.eventType(), 1L, Long::sum);
+    });
+    output.message(names.describe());
+    output.table(
+        "topics",
+        topics.entrySet().stream().map(each -> new Topic(each.getKey(), each.getValue())).toList());
+    Request.showTypes(output, eventTypes);
+    CompactedTopics compacted = new CompactedTopics(outbox, names, resumed);
+    for (String name : topics.keySet()) {
+      SourceTopic topic = describe(name);
+      if (topic != null && topic.isCompacted()) {
+        compacted.add(topic, rows, target);
+      }
+    }
+    compacted.requireNewest();
+    return compacted;
+  }
+
+  /** Returns null for a topic that Kafka cannot describe, if the operator vouches for it. */
+  private @Nullable SourceTopic describe(String name)
+      throws ExecutionException, InterruptedException {
+    SourceTopic topic =
+        context.hasKafka() ? SourceTopic.find(context.kafka(), name).orElse(null) : null;
+    if (topic == null && !request.isNotCompacted()) {
+      throw CommandException.usage(
+          "Cannot tell whether topic [%s] is compacted, where old events would replace newer ones"
+              .formatted(name),
+          (context.hasKafka()
+                  ? "it does not exist, so create it, or name the right one with --connect or --topic-pattern"
+                  : "add --bootstrap-server host:9092")
+              + ". If you know that no topic is compacted, add --not-compacted instead");
+    }
+    return topic;
   }
 
   /**

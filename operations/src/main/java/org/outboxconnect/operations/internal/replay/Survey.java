@@ -19,6 +19,7 @@ final class Survey implements Kafka.Visitor {
   private final int addedBytes;
   private final Set<UUID> missingIds;
   private final Map<Integer, Range> ranges = new TreeMap<>();
+  private final Map<String, Long> eventTypes = new TreeMap<>();
   private long selected;
   private long replayed;
   private long withoutId;
@@ -45,6 +46,7 @@ final class Survey implements Kafka.Visitor {
 
   private void add(ConsumerRecord<byte[], byte[]> record) {
     selected++;
+    eventTypes.merge(RecordFilter.eventTypeOf(record), 1L, Long::sum);
     missingIds.remove(RecordIds.eventId(record.headers()));
     ranges.merge(
         record.partition(),
@@ -83,6 +85,11 @@ final class Survey implements Kafka.Visitor {
   /** The IDs that the selection names, and that no selected record has. */
   Set<UUID> missingIds() {
     return missingIds;
+  }
+
+  /** The number of selected records of each event type. */
+  Map<String, Long> eventTypes() {
+    return eventTypes;
   }
 
   long selected() {

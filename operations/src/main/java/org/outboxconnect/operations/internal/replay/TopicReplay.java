@@ -102,7 +102,7 @@ record TopicReplay(Plan plan, Request request, String name, @Nullable RowReplay 
   }
 
   private void planRows(OutboxAdmin.Selection events, String type, String reason)
-      throws SQLException {
+      throws SQLException, ExecutionException, InterruptedException {
     plan.context()
         .output()
         .message(

@@ -171,7 +171,10 @@ class FindIT {
         .contains("dead-letters show " + dead)
         .doesNotContain(":" + db.postgres().password() + "@");
 
-    db.ctl().run("replay", "--id", applied, "--for-consumer", db.name(), "--yes").exits(0);
+    db.ctl()
+        .run(
+            "replay", "--id", applied, "--for-consumer", db.name(), "--follow-ups=publish", "--yes")
+        .exits(0);
     db.records(db.topic(), 4);
     assertThat(way(find(0, "--id", applied)))
         .endsWith("kafka delivered", "kafka delivered", "consumer applied", "consumer not_reached");
@@ -323,7 +326,15 @@ class FindIT {
       db.await("SELECT count(*) = 1 FROM inbox_parked");
     }
     db.ctl()
-        .run("replay", "--topic", db.topic(), "--since=1h", "--for-consumer", db.name(), "--yes")
+        .run(
+            "replay",
+            "--topic",
+            db.topic(),
+            "--since=1h",
+            "--for-consumer",
+            db.name(),
+            "--follow-ups=publish",
+            "--yes")
         .exits(0);
     try (InboxConsumer consumer =
         start(builder(db.topic()).keyPolicy(KeyPolicy.PASS).handler((_, _) -> {}))) {

@@ -6,9 +6,14 @@ import static org.outboxconnect.operations.internal.Installation.DEADLINE;
 import static org.outboxconnect.operations.internal.Installation.broker;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.BufferedReader;
+import java.io.PrintWriter;
+import java.io.StringReader;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -49,6 +54,8 @@ import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxConsumer;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.operations.internal.Outboxctl;
+import org.outboxconnect.operations.internal.cli.Terminal;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -80,12 +87,14 @@ class KafkaReplayIT {
     send(twice, twice, new ProducerRecord<>(topic, 2, null, "foreign".getBytes(UTF_8)));
     String[] command = {"replay", "--topic", topic, "--since=1d", "--for-consumer=stock", "-y"};
 
-    kill(shop.ctl().withoutConnect(), folder, with(command, "--rate=10"));
+    kill(shop.ctl().withoutConnect(), folder, with(command, "--rate=10", "--follow-ups=drop"));
     send(event(0, "newer", Instant.now()));
     kill(ctl, folder, "replay", "--topic", topic, "--resume", "--rate=20", "-y");
     assertThat(copies()).hasSizeBetween(2, 300);
     assertThat(ctl.run("replay", "--topic", topic, "--since=25h", "-y").exits(1).err())
         .contains("has not finished", "--resume");
+    assertThat(ctl.run(with(command, "--follow-ups=publish")).exits(1).err())
+        .contains("has --follow-ups drop");
     assertThat(ctl.run(with(command, "--dry-run")).exits(0).out())
         .contains("Resume replay", "at most 20 per second");
     Wait.require(
@@ -100,6 +109,7 @@ class KafkaReplayIT {
         .contains("no unfinished replay");
     assertThat(copies())
         .hasSize(302)
+        .allMatch(each -> header(each, "outboxReplayFollowUps").equals("drop"))
         .allMatch(each -> run.get("id").asText().equals(header(each, "outboxReplayId")));
     List<String> once = new ArrayList<>(List.of("too old", "foreign", "newer"));
     List<String> selected = new ArrayList<>(List.of("twice"));
@@ -164,7 +174,12 @@ class KafkaReplayIT {
     shop.write(4, 5);
     shop.records(topic, 8);
     assertThat(shop.ctl().run(command).exits(0).out()).contains("replayed 3 events");
-    assertThat(shop.ctl().withoutKafka().run(with(command, "--again", "--dry-run")).exits(0).err())
+    assertThat(
+            shop.ctl()
+                .withoutKafka()
+                .run(with(command, "--again", "--not-compacted", "--dry-run"))
+                .exits(0)
+                .err())
         .contains("Events without a retained row are omitted");
     assertThat(shop.ctl().run(with(command, "--again")).exits(0).out())
         .contains("The source is Kafka", "3 retained rows and 5 of", "published 5 records");
@@ -182,6 +197,45 @@ class KafkaReplayIT {
     assertThat(shop.ctl().run(with(command, "--since=1h", "--dry-run")).exits(0).out())
         .contains("the topic is compacted", "Publish 3 events");
     assertThat(replay("--since=1h", "-y").exits(1).err()).contains("is compacted");
+  }
+
+  @Test
+  void should_ask_about_follow_ups_and_count_the_events_by_type() throws Exception {
+    broker().createTopic(topic, 1);
+    var inherited = event(0, "placed", Instant.now());
+    inherited.headers().add("eventType", "Placed".getBytes(UTF_8));
+    inherited.headers().add("outboxReplayFollowUps", "drop".getBytes(UTF_8));
+    send(inherited, event(0, "a", Instant.now()), event(0, "b", Instant.now()));
+
+    assertThat(replay("--for-consumer=stock", "-y").exits(2).err())
+        .contains("--follow-ups publish", "--follow-ups drop");
+    replay("--follow-ups=drop", "-y").exits(2);
+    replay("--for-consumer=stock", "--follow-ups=maybe", "-y").exits(2);
+    inTerminal("\ny\n").exits(2);
+    assertThat(copies()).isEmpty();
+    assertThat(inTerminal("publish\ny\n").exits(0).text())
+        .contains("[publish/drop]")
+        .containsPattern("Placed +1")
+        .containsPattern("KafkaRecord +2");
+    assertThat(replay("--for-consumer=stock", "--follow-ups=drop", "-y").exits(1).err())
+        .contains("has --follow-ups publish", "--again");
+    replay("--for-consumer=stock", "--follow-ups=drop", "--again", "-y").exits(0);
+    replay("-y").exits(0);
+
+    assertThat(copies())
+        .map(each -> each.headers().lastHeader("outboxReplayFollowUps"))
+        .map(each -> each == null ? "none" : new String(each.value(), UTF_8))
+        .containsExactly(
+            "publish", "publish", "publish", "drop", "drop", "drop", "none", "none", "none");
+  }
+
+  private Ctl.Result inTerminal(String input) {
+    StringWriter text = new StringWriter();
+    PrintWriter out = new PrintWriter(text);
+    BufferedReader in = new BufferedReader(new StringReader(input));
+    Terminal terminal = new Terminal(in, out, out, true, ctl.environment(), Clock.systemUTC());
+    int code = Outboxctl.run(terminal, "replay", "--topic", topic, "--for-consumer=stock");
+    return new Ctl.Result(code, text.toString(), "");
   }
 
   @Test
@@ -294,10 +348,10 @@ class KafkaReplayIT {
         .contains("does not know consumer [stokc]", "[stock]");
     assertThat(withUrl.run("replay", "--topic", topic, "--for-consumer=stokc", "-y").exits(1).err())
         .contains("does not know");
-    assertThat(replay("--for-consumer=stokc", "--dry-run").exits(0).err())
+    assertThat(replay("--for-consumer=stokc", "--follow-ups=drop", "--dry-run").exits(0).err())
         .contains("No given inbox knows");
     assertThat(copies()).isEmpty();
-    assertThat(replay("--for-consumer=stock", inbox, "-y").exits(0).err())
+    assertThat(replay("--for-consumer=stock", "--follow-ups=drop", inbox, "-y").exits(0).err())
         .doesNotContain("No given inbox");
     replay(inbox).exits(2);
   }
@@ -320,7 +374,7 @@ class KafkaReplayIT {
     assertThat(
             shop.ctl()
                 .withoutConnect()
-                .run("replay", "--topic", topic, "--for-consumer=stock", "-y")
+                .run("replay", "--topic", topic, "--for-consumer=stock", "--follow-ups=drop", "-y")
                 .exits(0)
                 .out())
         .contains("The source is Kafka", "published 1 records");

@@ -34,10 +34,17 @@ class ReplayIT {
     appendBinary();
     List<String> originals = contents(shop.records(shop.topic(), 20));
     shop.await("SELECT bool_and(published_at IS NOT NULL) FROM outbox");
-    String[] replay = {"replay", "--since", "2h", "--for-consumer", "shipping"};
+    String[] replay = {
+      "replay", "--since", "2h", "--for-consumer", "shipping", "--follow-ups=drop"
+    };
 
+    assertThat(shop.ctl().run("replay", "--all", "--for-consumer=shipping", "-y").exits(2).err())
+        .contains("--follow-ups publish", "--follow-ups drop");
     Ctl.Result declined = shop.ctl().answering("n").run(replay).exits(1);
-    assertThat(declined.text()).contains("(2h ago)", shop.topic(), "20 events", "side effects");
+    assertThat(declined.text())
+        .contains("(2h ago)", shop.topic(), "20 events", "side effects")
+        .containsPattern("OrderPlaced +18")
+        .containsPattern("Deleted +1");
     assertThat(shop.texts("SELECT id FROM outbox_replays")).isEmpty();
 
     shop.ctl().answering("y").run(replay).exits(0);
@@ -46,6 +53,8 @@ class ReplayIT {
     List<ConsumerRecord<String, String>> replayed = replays(40);
     assertThat(contents(replayed)).isEqualTo(originals);
     assertThat(replayed).allMatch(each -> headers(each).get("outboxReplayFor").equals("shipping"));
+    assertThat(replayed)
+        .allMatch(each -> headers(each).get("outboxReplayFollowUps").equals("drop"));
 
     shop.await("SELECT count(*) = 20 FROM outbox"); // the relay deletes the copies
     assertThat(shop.ctl().run("audit").exits(0).out()).contains("20 retained rows with 40 records");
@@ -88,6 +97,7 @@ class ReplayIT {
   void should_fail_when_events_are_deleted_before_their_turn(@TempDir Path folder)
       throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
+    Installation.broker().createTopic(shop.topic(), 1);
     shop.append(1, 300, 7);
     shop.run("UPDATE outbox SET published_at = now()");
     Process slow = ctl.start(folder.resolve("log"), "replay", "--all", "--rate=1", "-y");
@@ -106,6 +116,7 @@ class ReplayIT {
   @Tag("extended")
   void should_select_cancel_and_refuse_without_sending() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
+    Installation.broker().createTopic(shop.topic(), 1);
     shop.append(1, 6, 3);
     assertThat(ctl.run("replay", "--all", "-y").exits(1).err())
         .contains("still wait for the relay");

@@ -81,7 +81,13 @@ public final class OutboxctlBenchmark implements Benchmark {
     long before = outbox.awaitRecords(0);
     long start = System.nanoTime();
     outbox.outboxctl(
-        "handed %d events".formatted(replayed), "replay", "--all", "--again", "--rate=0", "--yes");
+        "handed %d events".formatted(replayed),
+        "replay",
+        "--all",
+        "--again",
+        "--not-compacted",
+        "--rate=0",
+        "--yes");
     outbox.awaitRecords(before + replayed);
     return replayed * 1e9 / (System.nanoTime() - start);
   }

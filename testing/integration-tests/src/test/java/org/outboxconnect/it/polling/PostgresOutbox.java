@@ -226,7 +226,7 @@ public final class PostgresOutbox implements OutboxUnderTest {
     Tools.run(
         0,
         Tools.OUTBOXCTL,
-        "replay --yes --url %s --aggregate-type %s --aggregate-id %s"
+        "replay --yes --not-compacted --url %s --aggregate-type %s --aggregate-id %s"
             .formatted(url(), aggregateType, aggregateId));
   }
 

@@ -138,7 +138,10 @@ class StoreToolsIT {
           .containsExactly("\"private\"", "2");
 
       awaitPublished();
-      outboxctl(0, "replay --yes --for-consumer shipping --id " + invalid.id());
+      outboxctl(
+          0,
+          "replay --yes --not-compacted --for-consumer shipping --follow-ups publish --id "
+              + invalid.id());
       assertThat(reader.await(3).get(2))
           .extracting(
               record -> TopicReader.header(record, "outboxReplayFor"),

@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -81,13 +82,18 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
   static Result run(int exitCode, String command, String url) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
+    Map<String, String> environment =
+        new HashMap<>(Map.of("HOME", "/nonexistent", "OUTBOXCTL_URL", url));
+    if (command.startsWith("replay") && !command.contains("--not-compacted")) {
+      environment.put("OUTBOXCTL_BOOTSTRAP_SERVER", TestStore.broker().bootstrapServers());
+    }
     Terminal terminal =
         new Terminal(
             new BufferedReader(new StringReader("")),
             new PrintWriter(out),
             new PrintWriter(err),
             false,
-            Map.of("HOME", "/nonexistent", "OUTBOXCTL_URL", url),
+            environment,
             Clock.systemUTC());
     int code = Outboxctl.run(terminal, command.split(" ", -1));
     assertThat(code).as("exit code of %s:%n%s%s", command, out, err).isEqualTo(exitCode);
@@ -169,6 +175,8 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       awaitPublished();
       assertThat(received.all()).containsOnly(retried.id(), waiting.id()).hasSize(4);
 
+      String forOne = "replay --yes --for-consumer stock --follow-ups publish --id ";
+      assertThat(run(1, forOne + discarded.id()).text).contains("no other consumer has received");
       run(0, "replay --yes --id " + discarded.id());
       assertThat(received.await(3).get("b")).containsExactly(waiting.id(), discarded.id());
     }
@@ -268,12 +276,18 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       awaitPublished();
       assertThat(run(1, "replay --yes --id " + UUID.randomUUID()).text)
           .contains("No retained event");
-      assertThat(run(0, "replay --dry-run --topic " + received.type + ".events").text)
+      assertThat(
+              run(0, "replay --dry-run --not-compacted --topic " + received.type + ".events").text)
           .contains("Publish 3 events");
-      assertThat(run(2, "replay --dry-run --topic other").text).contains("must come from Kafka");
+      assertThat(run(2, "replay --dry-run --not-compacted --topic other").text)
+          .contains("must come from Kafka");
 
       String command = "replay --all --for-consumer shipping --yes -o json";
-      JsonNode replay = run(0, command).json();
+      assertThat(run(2, command).text).contains("--follow-ups drop");
+      JsonNode replay = run(0, command + " --follow-ups drop").json();
+      assertThat(replay.get("event_types"))
+          .hasToString("[{\"event_type\":\"Changed\",\"events\":3}]");
+      assertThat(run(1, command + " --follow-ups publish").text).contains("has --follow-ups drop");
       assertThat(replay.fieldNames())
           .toIterable()
           .contains("topics", "aggregate_types", "discarded", "replay");
@@ -309,6 +323,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       assertThat(run(0, "replay --resume --yes").text).contains("no unfinished replay");
       awaitPublished();
       assertThat(received.all()).hasSize(7 + 4 + 1);
+      assertThat(received.followUps).containsExactly("drop", "drop", "drop");
       run(0, "status");
     }
     assertThat(run(0, "cleanup --keep 30d --yes").text)
@@ -319,6 +334,35 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
         .doesNotContain(": deleted");
     assertThat(run(0, "cleanup --keep 0s --yes").text).containsPattern("deleted \\d+ rows");
     run(1, "replay --all --again --yes");
+  }
+
+  @Test
+  void should_refuse_old_events_for_a_compacted_explicit_topic() throws Exception {
+    String topic = received.type + ".state";
+    TestStore.broker().createTopic(topic, 1, Map.of("cleanup.policy", "compact"));
+    try (OutboxRelay relay =
+        TestStore.relay(store.url()).setting("explicit.topics", topic).start()) {
+      store.write(List.of(received.event("started")));
+      awaitPublished();
+      store.write(List.of(state(topic, "Old"), state(topic, "New"), received.event("a")));
+      awaitPublished();
+
+      assertThat(run(1, "replay --event-type Old --yes").text).contains(topic, "is compacted");
+      assertThat(run(0, "replay --event-type New --yes").text).contains(topic);
+      awaitPublished();
+    }
+    store.write(List.of(state(topic, "Pending")));
+    assertThat(run(1, "replay --all --yes").text).contains(topic, "is compacted");
+  }
+
+  private OutboxEvent state(String topic, String eventType) {
+    return OutboxEvent.builder()
+        .topic(topic)
+        .aggregateType(received.type)
+        .aggregateId("a")
+        .eventType(eventType)
+        .payloadJson("{}")
+        .build();
   }
 
   /** It stops after one event. */
@@ -343,7 +387,8 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
         .as("after %d deletions", deleted)
         .isEqualTo(!queuesReplays());
 
-    Result second = run(queuesReplays() ? 0 : 1, "replay --all --for-consumer other --yes");
+    Result second =
+        run(queuesReplays() ? 0 : 1, "replay --all --for-consumer other --follow-ups drop --yes");
     assertThat(second.text).contains(queuesReplays() ? "handed" : "still wait for the relay");
   }
 

@@ -22,6 +22,10 @@ import org.outboxconnect.client.OutboxEvent;
 final class Received implements AutoCloseable {
 
   final String type = "type-" + UUID.randomUUID();
+
+  /** The values of the header outboxReplayFollowUps that have been polled. */
+  final List<String> followUps = new ArrayList<>();
+
   private final Map<String, List<UUID>> firstDeliveries = new HashMap<>();
   private final Set<UUID> seen = new HashSet<>();
   private final List<UUID> all = new ArrayList<>();
@@ -80,6 +84,10 @@ final class Received implements AutoCloseable {
           UUID.fromString(
               new String(record.headers().lastHeader("id").value(), StandardCharsets.UTF_8));
       all.add(id);
+      record
+          .headers()
+          .headers("outboxReplayFollowUps")
+          .forEach(header -> followUps.add(new String(header.value(), StandardCharsets.UTF_8)));
       if (seen.add(id)) {
         firstDeliveries.computeIfAbsent(record.key(), key -> new ArrayList<>()).add(id);
       }

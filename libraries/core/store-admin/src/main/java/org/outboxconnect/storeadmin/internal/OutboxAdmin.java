@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -79,10 +80,16 @@ public interface OutboxAdmin extends Installable {
    *
    * @param id the replay's ID, which each replayed record carries in the header {@code
    *     outboxReplayId}
-   * @param consumer the consumer that the replay is meant for, if any. Each replayed record names
+   * @param target the consumer that the replay is meant for, if any. Each replayed record names
    *     that consumer in the header {@code outboxReplayFor}
    */
-  Replay replay(Selection selection, UUID id, @Nullable String consumer);
+  Replay replay(Selection selection, UUID id, Replays.@Nullable Target target);
+
+  /**
+   * Lists the pending and the delivered events that have one of these aggregate IDs. It omits
+   * discarded events, and the copies that a replay has stored. It can scan the whole outbox.
+   */
+  Replays.Rows rowsOf(Set<String> aggregateIds);
 
   /**
    * A filter for events. An event is selected if it matches all components of this record that are
@@ -106,9 +113,13 @@ public interface OutboxAdmin extends Installable {
     /** The number of events that the replay has yet to send, by aggregate type. */
     Map<String, Long> remaining();
 
+    /** The events that the replay has yet to send. */
+    Replays.Rows rows();
+
     /**
      * The number of matching events that the replay omits because they were discarded. A discarded
-     * event is replayed only if it is selected by its ID.
+     * event is replayed only if it is selected by its ID, and never for one consumer, because the
+     * others would skip its first delivery.
      */
     long discarded();
 

@@ -40,31 +40,34 @@ public final class RecordedReplays implements Replays {
    * long, so the line contains them only while the replay is running.
    *
    * <p>{@code rate} is the maximum number of events that the replay sends per second. A line lacks
-   * this field if an earlier release of Outbox Connect has written the line.
+   * this field, and the one for follow-up events, if an earlier release of Outbox Connect has
+   * written the line.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
 
     static Entry decode(String text) {
       Line line = new Line(text);
-      return new Entry(
-          UUID.fromString(line.text()),
-          new Run(
-              line.text(),
-              line.text(),
-              line.optional().orElse(null),
-              line.optional().orElse(null),
-              line.number(),
-              line.number(),
-              line.time()),
+      UUID command = UUID.fromString(line.text());
+      String id = line.text();
+      String state = line.text();
+      String label = line.optional().orElse(null);
+      String consumer = line.optional().orElse(null);
+      long total = line.number();
+      long sent = line.number();
+      Instant start = line.time();
+      OutboxAdmin.Selection events =
           new OutboxAdmin.Selection(
               line.optional().map(ids -> List.of(ids.split(",", -1))).orElse(null),
               line.optional().orElse(null),
               line.optional().orElse(null),
               line.optional().orElse(null),
               line.optional().map(Instant::parse).orElse(null),
-              line.optional().map(Instant::parse).orElse(null)),
-          line.hasMore() ? line.optional().map(Integer::valueOf).orElse(null) : null);
+              line.optional().map(Instant::parse).orElse(null));
+      Integer rate = line.hasMore() ? line.optional().map(Integer::valueOf).orElse(null) : null;
+      String followUps = line.hasMore() ? line.optional().orElse(null) : null;
+      Run run = new Run(id, state, label, consumer, total, sent, start, followUps);
+      return new Entry(command, run, events, rate);
     }
 
     String encode() {
@@ -75,7 +78,7 @@ public final class RecordedReplays implements Replays {
           " ",
           Line.of(command, run.id(), run.state(), label, run.forConsumer(), run.events()),
           Line.of(run.sent(), run.startedAt(), ids, kept.aggregateType(), kept.aggregateId()),
-          Line.of(kept.eventType(), kept.since(), kept.until(), rate));
+          Line.of(kept.eventType(), kept.since(), kept.until(), rate, run.followUps()));
     }
   }
 
@@ -120,15 +123,19 @@ public final class RecordedReplays implements Replays {
    */
   @Override
   public Prepared prepare(
-      OutboxAdmin.Selection events, String label, @Nullable String consumer, boolean again) {
+      OutboxAdmin.Selection events, String label, @Nullable Target target, boolean again) {
+    String consumer = target == null ? null : target.consumer();
+    String followUps = target == null ? null : target.followUps();
     UUID command = command(label, consumer);
-    UUID id = again || latest(label, consumer).isPresent() ? UUID.randomUUID() : command;
-    OutboxAdmin.Replay replay = outbox.replay(events, id, consumer);
+    UUID derived = "drop".equals(followUps) ? command(label + "\0drop", consumer) : command;
+    UUID id = again || latest(label, consumer).isPresent() ? UUID.randomUUID() : derived;
+    OutboxAdmin.Replay replay = outbox.replay(events, id, target);
     Instant now = Instant.now();
     Map<String, Long> counts = replay.remaining();
     long total = counts.values().stream().mapToLong(Long::longValue).sum();
     return new Prepared(
         counts,
+        replay.rows(),
         replay.discarded(),
         replay.sent(),
         () -> {
@@ -140,11 +147,17 @@ public final class RecordedReplays implements Replays {
                   consumer,
                   total + replay.sent(),
                   replay.sent(),
-                  now);
+                  now,
+                  followUps);
           save(new Entry(command, run, events, null));
           sending = replay;
           return run;
         });
+  }
+
+  @Override
+  public Rows unsent(Run run) {
+    return resume(run).rows();
   }
 
   @Override
@@ -199,7 +212,7 @@ public final class RecordedReplays implements Replays {
         new OutboxAdmin.Selection(
             all.ids(), all.aggregateType(), all.aggregateId(), all.eventType(), all.since(), until),
         UUID.fromString(entry.run.id()),
-        entry.run.forConsumer());
+        entry.run.target());
   }
 
   @Override
@@ -252,6 +265,13 @@ public final class RecordedReplays implements Replays {
 
   private static Run with(Run run, String state, long sent) {
     return new Run(
-        run.id(), state, run.selection(), run.forConsumer(), run.events(), sent, run.startedAt());
+        run.id(),
+        state,
+        run.selection(),
+        run.forConsumer(),
+        run.events(),
+        sent,
+        run.startedAt(),
+        run.followUps());
   }
 }

@@ -39,11 +39,18 @@ public final class ReplayHeaders {
 
   /**
    * Returns the JSON object with the headers of a replay. They hold the replay's ID and, if the
-   * replay is addressed to one consumer, that consumer's name.
+   * replay is addressed to one consumer, that consumer's name and what becomes of its follow-up
+   * events.
    */
-  public static String of(UUID id, @Nullable String consumer) {
-    return "{\"outboxReplayId\":\"%s\"%s}"
-        .formatted(id, consumer == null ? "" : ",\"outboxReplayFor\":\"" + escape(consumer) + '"');
+  public static String of(UUID id, Replays.@Nullable Target target) {
+    StringBuilder json = new StringBuilder("{\"outboxReplayId\":\"").append(id);
+    if (target != null) {
+      json.append("\",\"outboxReplayFor\":\"").append(escape(target.consumer()));
+      if (target.followUps() != null) {
+        json.append("\",\"outboxReplayFollowUps\":\"").append(target.followUps());
+      }
+    }
+    return json.append("\"}").toString();
   }
 
   private static String escape(String text) {

@@ -17,7 +17,6 @@ import org.outboxconnect.storeadmin.internal.OutboxEntry;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.RecordedReplays;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
-import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 import org.outboxconnect.storeadmin.internal.Replays;
 
 /**
@@ -199,8 +198,13 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   @Override
-  public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
-    return new DocumentReplay(this, selection, ReplayHeaders.of(id, consumer));
+  public Replays.Rows rowsOf(Set<String> aggregateIds) {
+    return DocumentReplay.rowsOf(this, aggregateIds);
+  }
+
+  @Override
+  public Replay replay(Selection selection, UUID id, Replays.@Nullable Target target) {
+    return new DocumentReplay(this, selection, id, target);
   }
 
   @Override

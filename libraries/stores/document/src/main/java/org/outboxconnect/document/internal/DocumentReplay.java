@@ -8,12 +8,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.Replays;
+import org.outboxconnect.storeadmin.internal.Replays.Row;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
@@ -23,7 +27,7 @@ import org.outboxconnect.storeadmin.internal.StoreAdminException;
  *
  * <p>The operator selects the events to replay, for example by their time or by their IDs. A
  * discarded event is marked as published too, although it was not delivered. Such an event is
- * replayed only if the operator selects it by its ID.
+ * replayed only if the operator selects it by its ID, and never for one consumer.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 
@@ -40,9 +44,13 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   private final int sent;
   private List<Item> remaining;
 
-  DocumentReplay(DocumentOutboxAdmin admin, OutboxAdmin.Selection selection, String headers) {
+  DocumentReplay(
+      DocumentOutboxAdmin admin,
+      OutboxAdmin.Selection selection,
+      UUID id,
+      Replays.@Nullable Target target) {
     this.admin = admin;
-    this.headers = headers;
+    this.headers = ReplayHeaders.of(id, target);
     Set<String> ids = selection.ids() == null ? null : Set.copyOf(selection.ids());
     List<Item> matching =
         admin.call(outbox -> {
@@ -58,7 +66,8 @@ final class DocumentReplay implements OutboxAdmin.Replay {
         });
     List<Item> others = matching.stream().filter(item -> !headers.equals(item.replay())).toList();
     ReplayHeaders.requireNoneWaiting(others.stream().filter(Item::isPending).count());
-    this.remaining = others.stream().filter(item -> ids != null || item.isDelivered()).toList();
+    boolean sendsDiscarded = ids != null && target == null;
+    this.remaining = others.stream().filter(item -> sendsDiscarded || item.isDelivered()).toList();
     this.discarded = others.size() - remaining.size();
     this.sent = matching.size() - others.size();
     if (matching.size() > MAX_EVENTS) {
@@ -90,6 +99,46 @@ final class DocumentReplay implements OutboxAdmin.Replay {
                 item -> String.valueOf(item.event().aggregateType()),
                 TreeMap::new,
                 Collectors.counting()));
+  }
+
+  @Override
+  public Replays.Rows rows() {
+    return action -> read(admin, remaining, action);
+  }
+
+  /** Implements {@link OutboxAdmin#rowsOf}. */
+  static Replays.Rows rowsOf(DocumentOutboxAdmin admin, Set<String> aggregateIds) {
+    OutboxAdmin.Selection any = new OutboxAdmin.Selection(null, null, null, null, null, null);
+    return action ->
+        read(
+            admin,
+            admin.call(outbox -> {
+              try (Stream<Item> all = outbox.scan(any).stream()) {
+                return all.filter(item -> item.isUnpublished() || item.isDelivered())
+                    .filter(
+                        item -> aggregateIds.contains(String.valueOf(item.event().aggregateId())))
+                    .toList();
+              }
+            }),
+            action);
+  }
+
+  /** Fetches the content of the items, because a scan omits it. */
+  private static void read(DocumentOutboxAdmin admin, List<Item> items, Consumer<Row> action) {
+    for (List<String> keys : Items.chunks(items.stream().map(Item::key).toList(), 100)) {
+      for (Item item : admin.call(outbox -> outbox.fetch(keys, true))) {
+        Event event = item.event();
+        action.accept(
+            new Row(
+                event.id(),
+                event.position(),
+                String.valueOf(event.aggregateType()),
+                String.valueOf(event.aggregateId()),
+                String.valueOf(item.eventType()),
+                item.headers(),
+                item.payload()));
+      }
+    }
   }
 
   @Override

@@ -183,6 +183,7 @@ class IdempotentIT {
             "--topic=orders",
             "--since=1d",
             "--for-consumer=stock",
+            "--follow-ups=publish",
             "--rate=" + rate,
             "--yes")
         .redirectErrorStream(true)

@@ -2,6 +2,7 @@ package org.outboxconnect.schema.internal.admin;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.schema.SchemaScripts;
@@ -10,6 +11,7 @@ import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.OutboxEntry;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.RelayStatus;
+import org.outboxconnect.storeadmin.internal.Replays;
 
 /**
  * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods
@@ -72,7 +74,12 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   @Override
-  public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
+  public Replays.Rows rowsOf(Set<String> aggregateIds) {
+    return replays().rowsOf(aggregateIds);
+  }
+
+  @Override
+  public Replay replay(Selection selection, UUID id, Replays.@Nullable Target target) {
     throw PostgresClient.refused("PostgreSQL assigns the ID of a replay itself", "use replays()");
   }
 }

@@ -1,9 +1,15 @@
 package org.outboxconnect.schema.internal.admin;
 
+import static org.outboxconnect.contract.internal.SuggestedCommand.outboxctl;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +30,20 @@ public record PostgresReplays(PostgresClient database, String table) implements 
 
   private static final String EVENTS = "outbox_replay_events(" + SELECTION + ")";
 
+  /** The column follow_ups is missing before outbox V43. */
   private static final String RUNS =
-      "SELECT id, state, label, for_consumer, events, sent, started_at FROM outbox_replays"
+      "SELECT id, state, label, for_consumer, events, sent, started_at, to_jsonb(run) ->> 'follow_ups' FROM outbox_replays AS run"
           + " WHERE outbox_table = ?::regclass AND %s ORDER BY started_at DESC LIMIT 1";
+
+  private static final String QUEUED =
+      "(SELECT id, created_at FROM outbox_replay_queue WHERE outbox_table = ?::regclass)";
+
+  private static final String ROWS =
+      """
+      SELECT id, position, aggregate_type, aggregate_id, event_type, headers,
+        CASE WHEN jsonb_exists(headers, '%s') THEN jsonb_build_object('topic', payload -> 'topic') END
+      FROM %s AS event WHERE %s
+      """;
 
   private static final String IF_RUNNING =
       " FROM outbox_replays WHERE id = ?::uuid AND state = 'running'";
@@ -55,18 +72,19 @@ public record PostgresReplays(PostgresClient database, String table) implements 
                 row.getString(4),
                 row.getLong(5),
                 row.getLong(6),
-                row.getTimestamp(7).toInstant());
+                row.getTimestamp(7).toInstant(),
+                row.getString(8));
     return database.call(() -> database.query(RUNS.formatted(condition), run, arguments)).stream()
         .findFirst();
   }
 
   @Override
   public Prepared prepare(
-      OutboxAdmin.Selection selection, String label, @Nullable String consumer, boolean again) {
-    return database.call(() -> prepare(selection, label, consumer));
+      OutboxAdmin.Selection selection, String label, @Nullable Target target, boolean again) {
+    return database.call(() -> prepare(selection, label, target));
   }
 
-  private Prepared prepare(OutboxAdmin.Selection selection, String label, @Nullable String consumer)
+  private Prepared prepare(OutboxAdmin.Selection selection, String label, @Nullable Target target)
       throws SQLException {
     @Nullable Object[] events = arguments(selection);
     Map<String, Long> counts = new TreeMap<>();
@@ -76,21 +94,64 @@ public record PostgresReplays(PostgresClient database, String table) implements 
             row -> Map.entry(row.getString(1), row.getLong(2)),
             events)
         .forEach(count -> counts.put(count.getKey(), count.getValue()));
-    @Nullable Object[] start =
-        Stream.concat(Arrays.stream(events), Stream.of(consumer, label)).toArray();
     return new Prepared(
         counts,
-        selection.ids() == null ? discarded(events) : 0,
+        rows("(id, created_at) IN (SELECT event_id, event_time FROM " + EVENTS + ")", events),
+        selection.ids() == null || target != null ? discarded(events) : 0,
         0,
-        () ->
-            get(
-                database
-                    .call(() ->
-                        database.query(
-                            "SELECT outbox_replay_start(" + SELECTION + ", ?::text, ?::text)",
-                            row -> row.getString(1),
-                            start))
-                    .get(0)));
+        () -> get(database.call(() -> start(events, label, target))));
+  }
+
+  private @Nullable String start(@Nullable Object[] events, String label, @Nullable Target target)
+      throws SQLException {
+    if (database.number("SELECT outbox_installed_version()") < 43) {
+      throw PostgresClient.refused(
+          "A replay of rows needs outbox V43", "run " + outboxctl("install"));
+    }
+    Stream<@Nullable String> others =
+        target == null
+            ? Stream.<@Nullable String>of(null, label, null)
+            : Stream.<@Nullable String>of(target.consumer(), label, target.followUps());
+    return database.text(
+        "SELECT outbox_replay_start(" + SELECTION + ", ?::text, ?::text, ?::text)",
+        Stream.concat(Arrays.stream(events), others).toArray());
+  }
+
+  @Override
+  public Rows unsent(Run run) {
+    return rows("(id, created_at) IN " + QUEUED, table);
+  }
+
+  /** Implements {@link OutboxAdmin#rowsOf}. */
+  Rows rowsOf(Set<String> aggregateIds) {
+    return rows(
+        """
+        aggregate_id IN (SELECT unnest(?::text[])) AND NOT jsonb_exists_all(headers, '{__outbox.eventId,outboxReplayId}')
+          AND NOT EXISTS (SELECT FROM outbox_discarded AS discarded WHERE (discarded.outbox_table, discarded.id) = (?::regclass, event.id))
+        """,
+        aggregateIds.toArray(String[]::new),
+        table);
+  }
+
+  private Rows rows(String condition, @Nullable Object... arguments) {
+    String sql = ROWS.formatted(PayloadFormat.MARKER, table, condition);
+    return action ->
+        database.call(() -> {
+          Connection connection = database.connection();
+          connection.setAutoCommit(false); // Otherwise the driver fetches all rows at once.
+          try (PreparedStatement query = Queries.prepare(connection, sql, arguments)) {
+            query.setFetchSize(1000);
+            ResultSet row = query.executeQuery();
+            while (row.next()) {
+              action.accept(Row.of(row));
+            }
+            return true;
+          } finally {
+            if (!connection.isClosed()) {
+              connection.setAutoCommit(true);
+            }
+          }
+        });
   }
 
   /**
@@ -111,13 +172,13 @@ public record PostgresReplays(PostgresClient database, String table) implements 
 
   /** Counts the discarded events that match a selection. */
   private long discarded(@Nullable Object[] events) throws SQLException {
-    @Nullable Object[] byTheirIds = events.clone();
-    byTheirIds[0] = table;
+    @Nullable Object[] byTheirIds =
+        Stream.concat(Stream.of(table), Arrays.stream(events)).toArray();
     return database.number(
         "SELECT count(*) FROM "
             + EVENTS.replace(
                 "?::uuid[]",
-                "ARRAY(SELECT id FROM outbox_discarded WHERE outbox_table = ?::regclass)"),
+                "ARRAY(SELECT id FROM outbox_discarded WHERE outbox_table = ?::regclass AND (id = ANY (?::uuid[])) IS NOT FALSE)"),
         byTheirIds);
   }
 
@@ -131,10 +192,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
         "SELECT count(*) FROM %s WHERE jsonb_exists(headers, '%s') AND (id, created_at) IN "
             .formatted(table, PayloadFormat.MARKER);
     return selection == null
-        ? database.number(
-            sql
-                + "(SELECT id, created_at FROM outbox_replay_queue WHERE outbox_table = ?::regclass)",
-            table)
+        ? database.number(sql + QUEUED, table)
         : database.number(
             sql + "(SELECT event_id, event_time FROM " + EVENTS + ")", arguments(selection));
   }

@@ -3,6 +3,7 @@ package org.outboxconnect.sql.internal.admin;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Expiry;
@@ -100,8 +101,13 @@ final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
   }
 
   @Override
-  public Replay replay(Selection selection, UUID id, @Nullable String consumer) {
-    return new SqlReplay(admin, table, selection, id, consumer);
+  public Replays.Rows rowsOf(Set<String> aggregateIds) {
+    return SqlReplay.rowsOf(admin, table, aggregateIds);
+  }
+
+  @Override
+  public Replay replay(Selection selection, UUID id, Replays.@Nullable Target target) {
+    return new SqlReplay(admin, table, selection, id, target);
   }
 
   @Override

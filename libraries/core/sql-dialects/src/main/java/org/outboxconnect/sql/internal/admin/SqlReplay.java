@@ -5,18 +5,23 @@ import static java.util.Objects.requireNonNullElse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.Replays;
+import org.outboxconnect.storeadmin.internal.Replays.Row;
 
 /**
  * Replays events, which means that the relay sends published events once more. This class makes the
  * events' rows unpublished again, in the order of the column {@code position}. An event that an
- * operator has discarded is replayed only if it is selected by its ID.
+ * operator has discarded is replayed only if it is selected by its ID, and never for one consumer.
  *
  * <p>Each replay has an ID, which the replayed records carry in their Kafka headers. This class
  * stores those headers in each row's column {@code replay}, and the relay adds them to the row's
@@ -26,6 +31,10 @@ import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 final class SqlReplay implements OutboxAdmin.Replay {
 
   private static final String OTHER_REPLAY = "(replay IS NULL OR replay <> ?)";
+
+  private static final int PAGE_ROWS = 200;
+  private static final String PAGE =
+      "SELECT id, position, aggregate_type, aggregate_id, event_type, headers, CASE WHEN headers LIKE ? THEN payload END FROM %s WHERE position > ? AND %s ORDER BY position %s";
 
   private final SqlAdmin admin;
   private final Table outbox;
@@ -41,10 +50,10 @@ final class SqlReplay implements OutboxAdmin.Replay {
       Table outbox,
       OutboxAdmin.Selection selection,
       UUID id,
-      @Nullable String consumer) {
+      Replays.@Nullable Target target) {
     this.admin = admin;
     this.outbox = outbox;
-    this.headers = ReplayHeaders.of(id, consumer);
+    this.headers = ReplayHeaders.of(id, target);
     require(
         "position <= ?",
         admin.call(sql -> sql.number("SELECT MAX(position) FROM " + outbox)).orElse(0L));
@@ -62,8 +71,9 @@ final class SqlReplay implements OutboxAdmin.Replay {
     ReplayHeaders.requireNoneWaiting(
         count("published_at IS NULL AND replay <> ?", ReplayHeaders.DISCARDED));
     condition.append(" AND published_at IS NOT NULL");
-    discarded = selection.ids() == null ? count("replay = ?", ReplayHeaders.DISCARDED) : 0;
-    require(OTHER_REPLAY, selection.ids() == null ? ReplayHeaders.DISCARDED : null);
+    boolean omitsDiscarded = selection.ids() == null || target != null;
+    discarded = omitsDiscarded ? count("replay = ?", ReplayHeaders.DISCARDED) : 0;
+    require(OTHER_REPLAY, omitsDiscarded ? ReplayHeaders.DISCARDED : null);
   }
 
   private long count(String also, String replay) {
@@ -100,6 +110,44 @@ final class SqlReplay implements OutboxAdmin.Replay {
                 parameters))
         .forEach(count -> counts.put(count.getKey(), count.getValue()));
     return counts;
+  }
+
+  @Override
+  public Replays.Rows rows() {
+    return action -> read(admin, outbox, condition.toString(), parameters, action);
+  }
+
+  /** Implements {@link OutboxAdmin#rowsOf}. */
+  static Replays.Rows rowsOf(SqlAdmin admin, Table outbox, Set<String> aggregateIds) {
+    return action ->
+        read(
+            admin,
+            outbox,
+            OTHER_REPLAY,
+            List.of(ReplayHeaders.DISCARDED),
+            row -> {
+              if (aggregateIds.contains(row.aggregateId())) {
+                action.accept(row);
+              }
+            });
+  }
+
+  private static void read(
+      SqlAdmin admin, Table outbox, String condition, List<?> parameters, Consumer<Row> action) {
+    String marked = "%" + PayloadFormat.MARKER + "%";
+    List<Row> page = List.of();
+    do {
+      long last = page.isEmpty() ? Long.MIN_VALUE : page.get(page.size() - 1).position();
+      page =
+          admin.call(sql ->
+              sql.query(
+                  PAGE.formatted(outbox, condition, sql.dialect().limit(PAGE_ROWS)),
+                  Row::of,
+                  marked,
+                  last,
+                  parameters));
+      page.forEach(action);
+    } while (page.size() == PAGE_ROWS);
   }
 
   /**
