@@ -166,12 +166,16 @@ final class Installation {
       throws SQLException {
     // Flyway first validates the checksums in the released history.
     flyway(database, name, MIGRATIONS + name).load().migrate();
+    String ofBaseline =
+        "SELECT coalesce(max(version::int), 0) FROM %s_schema_history WHERE type ~ 'BASELINE'";
+    int baseline = Integer.parseInt(database.column(ofBaseline.formatted(name)).get(0));
     assertThat(
             database.column(
                 "SELECT script FROM %s_schema_history WHERE type = 'SQL' AND success ORDER BY installed_rank"
                     .formatted(name)))
         .as("applied %s migrations", name)
-        .isEqualTo(expected.scripts().stream().map(SchemaScripts.Script::name).toList());
+        .isEqualTo(
+            expected.scripts().stream().skip(baseline).map(SchemaScripts.Script::name).toList());
   }
 
   private static FluentConfiguration flyway(Database database, String name, String location) {

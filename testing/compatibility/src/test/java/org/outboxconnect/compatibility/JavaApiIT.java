@@ -21,7 +21,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
@@ -53,12 +52,6 @@ class JavaApiIT {
   private static final List<JavaApi.Type> STABLE =
       JavaApi.types(Current.path("")).stream().filter(JavaApi.Type::isStable).toList();
 
-  /** The names that have been removed on purpose. Each has an upgrade step in the changelog. */
-  private static final List<String> REMOVED =
-      List.of(
-          "org.outboxconnect.client.OutboxHousekeeping#markPublished",
-          "org.outboxconnect.client.OutboxMode#WAL_MESSAGE");
-
   private final Release release = Release.LATEST;
 
   static List<String> artifacts() {
@@ -84,7 +77,6 @@ class JavaApiIT {
         api.stream()
             .filter(type -> !type.isBinaryCompatible() || !type.isSourceCompatible())
             .filter(type -> !hasOnlyNewOptionalElements(type))
-            .filter(type -> !lacksOnlyRemovedNames(type))
             .toList();
 
     assertThat(api).as("listed types in %s", released).isNotEmpty();
@@ -93,19 +85,6 @@ class JavaApiIT {
             "%s breaks released API. [Hint: keep the old form and deprecate it]%n%s"
                 .formatted(artifactId, report(broken, released, current)))
         .isEmpty();
-  }
-
-  private static boolean lacksOnlyRemovedNames(JApiClass type) {
-    List<String> members = new ArrayList<>();
-    Stream.concat(type.getMethods().stream(), type.getConstructors().stream())
-        .filter(member -> !member.isBinaryCompatible() || !member.isSourceCompatible())
-        .forEach(member -> members.add(type.getFullyQualifiedName() + "#" + member.getName()));
-    type.getFields().stream()
-        .filter(member -> !member.isBinaryCompatible() || !member.isSourceCompatible())
-        .forEach(member -> members.add(type.getFullyQualifiedName() + "#" + member.getName()));
-    return !members.isEmpty()
-        && type.getCompatibilityChanges().isEmpty()
-        && REMOVED.containsAll(members);
   }
 
   /** japicmp takes a new annotation element for an abstract method, even if it has a default. */

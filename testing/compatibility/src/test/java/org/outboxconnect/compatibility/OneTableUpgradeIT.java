@@ -11,13 +11,12 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A one-table setup keeps its offsets, the events in its slot, and the rows that stayed. */
 @Tag("extended")
 class OneTableUpgradeIT {
-
-  private static final Release RELEASE = Release.V0_9_0;
-  private static final String CONNECTOR = "one-table-upgrade";
 
   private final List<Event> events = new ArrayList<>();
 
@@ -26,25 +25,36 @@ class OneTableUpgradeIT {
     Servers.clear();
   }
 
+  static List<Release> earlierReleases() {
+    return Release.earlier().stream().filter(each -> each.isAtLeast(Release.V0_9_0)).toList();
+  }
+
   @Test
-  void should_deliver_in_order_what_the_release_has_left() throws Exception {
-    RELEASE.assumeBuilt();
-    Database admin = setUp();
-    Worker released = Worker.released(RELEASE);
+  void should_deliver_in_order_what_the_latest_release_has_left() throws Exception {
+    should_deliver_in_order_what_a_release_has_left(Release.LATEST);
+  }
+
+  @ParameterizedTest(name = "from {0}")
+  @MethodSource("earlierReleases")
+  void should_deliver_in_order_what_a_release_has_left(Release release) throws Exception {
+    String connector = "one-table-upgrade-" + release; // Offsets outlive a connector.
+    release.assumeBuilt();
+    Database admin = setUp(release);
+    Worker released = Worker.released(release);
     Database service = Database.login(Servers.postgres(), Worker.DATABASE, "my_service");
     try (Topics topics = new Topics(Servers.kafka());
-        Writers writers = new Writers(Client.released(RELEASE), service)) {
+        Writers writers = new Writers(Client.released(release), service)) {
       released
           .rest()
           .create(
-              Worker.read(RELEASE.path("connector-configs/outbox-one-table.json"))
-                  .named(CONNECTOR));
+              Worker.read(release.path("connector-configs/outbox-one-table.json"))
+                  .named(connector));
       write(writers);
       topics.awaitDelivery(events);
       await("an offset")
           .atMost(UpgradeIT.TIMEOUT)
-          .until(() -> !released.rest().offsets(CONNECTOR).findParents("partition").isEmpty());
-      StoredConnectors stored = StoredConnectors.read(released, "one-table");
+          .until(() -> !released.rest().offsets(connector).findParents("partition").isEmpty());
+      StoredConnectors stored = StoredConnectors.read(released, connector);
       released.deleteConnectors();
       Servers.awaitIdleSlots();
       write(writers);
@@ -63,14 +73,14 @@ class OneTableUpgradeIT {
     }
   }
 
-  private static Database setUp() throws Exception {
+  private static Database setUp(Release release) throws Exception {
     Servers.postgres().createDatabase(Worker.DATABASE);
     Database admin = new Database(Servers.postgres().dataSource(Worker.DATABASE));
     admin.execute(
         Installation.login("my_service", ""),
         Installation.login("relay", "REPLICATION"),
-        Files.readString(RELEASE.path("schema/one-table/outbox.sql")),
-        Files.readString(RELEASE.path("schema/one-table/repair.sql")));
+        Files.readString(release.path("schema/one-table/outbox.sql")),
+        Files.readString(release.path("schema/one-table/repair.sql")));
     return admin;
   }
 

@@ -115,13 +115,10 @@ final class OutboxctlOutput {
           .assertThat(lost)
           .as("fields that [%s] has lost [Hint: add fields, and keep the released ones]", command)
           .isEmpty();
-      // The changelog has an upgrade step for this exit code.
-      boolean recoversBesideParked =
-          command.startsWith("recover") && after.out().contains("the relay parked it");
       softly
           .assertThat(after.exitCode())
           .as("exit code of [%s] %s", command, after)
-          .isEqualTo(recoversBesideParked ? 1 : before.getValue().exitCode());
+          .isEqualTo(before.getValue().exitCode());
     }
     for (Map.Entry<String, List<String>> before : tables.entrySet()) {
       softly

@@ -97,11 +97,11 @@ class PartialUpgradeIT {
   }
 
   @Test
-  void should_keep_polling_if_the_plugin_is_upgraded_before_the_database() throws Exception {
+  void should_keep_delivering_if_the_plugin_is_upgraded_before_the_database() throws Exception {
     runRelease(Release.LATEST);
     pipeline.writers.startLoad();
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
-    awaitPolledEvents();
+    pipeline.awaitFlow();
 
     pipeline.upgrade();
 

@@ -16,6 +16,9 @@ final class Pipeline {
     relays = new Relays(release, worker);
     topics = new Topics(Servers.kafka());
     writers = new Writers(releasedClient, databases.writer);
+    if (release.isAtLeast(Release.V0_10_0)) {
+      writers.leaveWalMessage();
+    }
   }
 
   /** Waits until the load has written in every mode again, and all its events have arrived. */

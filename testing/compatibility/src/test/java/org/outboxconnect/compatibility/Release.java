@@ -34,7 +34,9 @@ enum Release {
   /** Adds the one-table setup. */
   V0_8_0,
   /** Keeps each row until Kafka has its event, and so has pending rows and baselines. */
-  V0_9_0;
+  V0_9_0,
+  /** Moves overtaken rows, notes removed ones, replays from Kafka, and has no WAL messages. */
+  V0_10_0;
 
   static final Release LATEST = values()[values().length - 1];
 

@@ -86,11 +86,7 @@ class ReleasedChartIT {
   void should_keep_the_settings_of_the_latest_chart(Map<String, ?> values) throws Exception {
     Release release = Release.LATEST;
     release.assumeBuilt();
-    Map<String, String> released = new HashMap<>(render(release.path(CHART), values).settings());
-    if (values.containsValue("no-overrides")) {
-      // That preset asks for three replicas since 0.10.0.
-      released.keySet().removeIf(key -> key.endsWith(".replication.factor"));
-    }
+    Map<String, String> released = render(release.path(CHART), values).settings();
 
     assertThat(render(Current.path(CHART), values).settings()).containsAllEntriesOf(released);
   }

@@ -18,9 +18,6 @@ class ReleasedFilesIT {
   private static final String PRIVATE =
       "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
 
-  /** The presets whose keys the changelog gives instead. */
-  private static final String REMOVED = "outbox-cdc-(direct|low-latency|high-throughput)\\.json";
-
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {
     Release release = Release.LATEST;
@@ -33,9 +30,7 @@ class ReleasedFilesIT {
 
   private static void assertNamesAreKept(Release release, String folder) throws IOException {
     List<String> released =
-        release.files(folder).stream()
-            .filter(file -> !file.matches(PRIVATE + "|" + REMOVED))
-            .toList();
+        release.files(folder).stream().filter(file -> !file.matches(PRIVATE)).toList();
 
     assertThat(released).isNotEmpty();
     assertThat(released)

@@ -32,13 +32,6 @@ class ReleasedOptionsIT {
   private static final Pattern WORDS =
       Pattern.compile(" +local (commands|flag_opts|arg_opts|\\w+_args)=([^#]*)(?:# (\\S+).*)?");
 
-  /** The changelog has an upgrade step for each of these defaults, and for the removed presets. */
-  private static final Set<String> CHANGED_CHART_DEFAULTS =
-      Set.of(".outbox.schema = \"public\"", ".connector.tasksMax = 1");
-
-  private static final Pattern REMOVED_PRESET =
-      Pattern.compile(".* --preset (direct|high-throughput|low-latency)");
-
   private final Release release = Release.LATEST;
 
   @BeforeEach
@@ -56,7 +49,6 @@ class ReleasedOptionsIT {
             "outboxctl_install flag_opts --print-sql",
             "outboxctl_install arg_opts --relay",
             "outboxctl_install --relay polling");
-    released.removeIf(REMOVED_PRESET.asMatchPredicate());
     assertKept(released, outboxctlOptions(Current.outboxctlJar()));
   }
 
@@ -72,8 +64,7 @@ class ReleasedOptionsIT {
   void should_keep_the_defaults_of_chart_values() throws IOException {
     Set<String> released = chartDefaults(release.path(CHART + "values.yaml"));
 
-    assertThat(released).contains(".database.port = 5432").containsAll(CHANGED_CHART_DEFAULTS);
-    released.removeAll(CHANGED_CHART_DEFAULTS);
+    assertThat(released).contains(".database.port = 5432");
     assertKept(released, chartDefaults(Current.path(CHART + "values.yaml")));
   }
 

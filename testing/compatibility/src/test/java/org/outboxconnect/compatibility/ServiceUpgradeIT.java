@@ -22,9 +22,6 @@ class ServiceUpgradeIT {
   /** The only setting. By default, the cleanup runs once an hour. */
   private static final Map<String, Object> SETTINGS = Map.of("outbox.housekeeping.interval", "2s");
 
-  private static final String OBSOLETE =
-      "SELECT DISTINCT proname FROM pg_proc WHERE proname IN ('outbox_emit', 'outbox_mark_published')";
-
   private Database admin;
 
   @AfterEach
@@ -51,7 +48,6 @@ class ServiceUpgradeIT {
     List<String> written = new ArrayList<>();
 
     try (AutoCloseable application = service.start(admin.dataSource(), Servers.kafka(), SETTINGS)) {
-      assertThat(admin.column(OBSOLETE)).hasSize(2);
       FutureTask<Void> upgrade =
           new FutureTask<>(() -> {
             install(Current.outboxctlJar(), "--inbox --no-test-event");
@@ -65,9 +61,6 @@ class ServiceUpgradeIT {
       upgrade.get();
       written.add(service.publish().toString());
 
-      assertThat(admin.column(OBSOLETE)).isEmpty();
-      // The marking task runs before the cleanup, and has failed by the second cleanup.
-      awaitCleanup();
       awaitCleanup();
       await()
           .atMost(UpgradeIT.TIMEOUT)

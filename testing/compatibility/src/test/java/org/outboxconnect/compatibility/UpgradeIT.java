@@ -144,12 +144,32 @@ abstract class UpgradeIT {
   private void leavePendingRows() throws Exception {
     writers.writeToAll();
     Database producer = databases.producerAdmin;
+    if (hasMovedAndRemovedRows()) {
+      leaveMovedAndRemovedRows(producer);
+    }
     producer.execute("SELECT pg_drop_replication_slot('%s')".formatted(Outbox.CUSTOM.slot));
 
     assertThat(producer.column("SELECT slot_name FROM pg_replication_slots"))
         .containsExactlyInAnyOrder("outbox", "shipments_2_0", "shipments_2_1");
     assertThat(producer.column("SELECT DISTINCT slot_name FROM outbox_baselines"))
         .containsExactlyInAnyOrder("outbox", "invoices", "shipments_2_0", "shipments_2_1");
+  }
+
+  /** Leaves a moved row in each outbox, and an event that only its slot still has. */
+  private void leaveMovedAndRemovedRows(Database producer) throws Exception {
+    for (Outbox outbox : Outbox.WITH_SLOTS) {
+      writers.writeOvertaken(outbox);
+      String moved = "%s WHERE first_position IS NOT NULL AND published_at IS NULL";
+      awaitRows(producer, moved.formatted(outbox.qualifiedName()), 1);
+    }
+    Event removed =
+        writers.committed().stream()
+            .filter(event -> event.table().equals(Outbox.DEFAULT.qualifiedName()))
+            .filter(event -> event.aggregateId().equals("TRANSIENT-1"))
+            .toList()
+            .getLast();
+    producer.execute("DELETE FROM outbox WHERE id = '%s'".formatted(removed.id()));
+    awaitRows(producer, "outbox_removed WHERE id = '%s'".formatted(removed.id()), 1);
   }
 
   /** Leaves events of every write mode that are no longer in their slots. */
@@ -188,6 +208,9 @@ abstract class UpgradeIT {
               "change",
               "row_position"));
       tables.add(StoredRows.read(producer, "outbox_quarantined", "true"));
+    }
+    if (hasMovedAndRemovedRows()) {
+      tables.add(StoredRows.read(producer, "outbox_removed", "true"));
     }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
       tables.add(StoredRows.read(databases.consumerAdmin, table, "true"));
@@ -430,6 +453,10 @@ abstract class UpgradeIT {
         .mapToLong(offset -> offset.path(LAST_HELD).asLong())
         .max()
         .orElse(0);
+  }
+
+  private boolean hasMovedAndRemovedRows() {
+    return release.isAtLeast(Release.V0_10_0);
   }
 
   private boolean hasLastHeldInOffsets() {

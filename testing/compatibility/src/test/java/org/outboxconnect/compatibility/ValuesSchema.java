@@ -39,19 +39,11 @@ record ValuesSchema(JsonNode root, String path, JsonNode node) {
       }
       if (now.isObject() && before.isObject()) { // items or additionalProperties
         found.addAll(child("*", now).restrictionsBeyond(released.child("*", before)));
-      } else if (!isAsLenient(rule.getKey(), now, before) && !released.implies(rule)) {
+      } else if (!isAsLenient(rule.getKey(), now, before)) {
         found.add("%s has the new rule %s".formatted(path, rule));
       }
     }
     return found;
-  }
-
-  /** Whether this schema lists only strings, and the rule asks for no more than a string. */
-  private boolean implies(Map.Entry<String, JsonNode> rule) {
-    return rule.getKey().equals("type")
-        && rule.getValue().asText().equals("string")
-        && node.has("enum")
-        && node.get("enum").valueStream().allMatch(JsonNode::isTextual);
   }
 
   private ValuesSchema child(String name, JsonNode schema) {

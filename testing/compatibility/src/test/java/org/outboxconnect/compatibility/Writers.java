@@ -73,6 +73,17 @@ final class Writers implements AutoCloseable {
     }
   }
 
+  /** Commits two events of one aggregate in the opposite order of their inserts. */
+  void writeOvertaken(Outbox outbox) throws SQLException {
+    Event last = outbox.events().getFirst();
+    try (Connection slow = connect()) {
+      client.write(slow, last);
+      committed.add(write(outbox.events().getFirst()));
+      slow.commit();
+      committed.add(last);
+    }
+  }
+
   /** Starts one writer per outbox. */
   void startLoad() throws SQLException {
     for (Outbox outbox : Outbox.values()) {
