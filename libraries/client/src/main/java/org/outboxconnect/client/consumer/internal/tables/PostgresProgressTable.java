@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -105,6 +106,24 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 
+  private static final String SET =
+      """
+      INSERT INTO inbox_progress (consumer, topic, partition, finished_to, started_to, run)
+      VALUES (?, ?, ?, ?, ?, ?::uuid)
+      ON CONFLICT (consumer, topic, partition) DO UPDATE
+        SET finished_to = excluded.finished_to, started_to = excluded.started_to,
+          run = excluded.run, started_at = excluded.started_at
+      RETURNING %s\
+      """
+          .formatted(PostgresBackend.DURABLE_COMMIT);
+
+  // The LIMIT keeps each lookup on the primary key, even if the table's statistics are stale.
+  private static final String APPLIED =
+      """
+      SELECT count(*) FROM unnest(?::uuid[]) AS id,
+        LATERAL (SELECT FROM inbox WHERE consumer = ? AND message_id = id LIMIT 1) AS found\
+      """;
+
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException {
@@ -178,5 +197,27 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         rows.consumer(),
         new UUID(rows.run(), 0),
         new UUID(rows.run(), -1));
+  }
+
+  @Override
+  public Map<TopicPartition, Long> read() throws SQLException {
+    return sql
+        .query(
+            "SELECT topic, partition, finished_to FROM inbox_progress WHERE consumer = ?",
+            row -> Map.entry(new TopicPartition(row.getString(1), row.getInt(2)), row.getLong(3)),
+            rows.consumer())
+        .stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  @Override
+  public void set(TopicPartition partition, long finishedTo) throws SQLException {
+    sql.query(SET, row -> true, rows.key(partition), finishedTo, finishedTo, new UUID(0, 0));
+  }
+
+  @Override
+  public boolean hasApplied(Set<UUID> ids) throws SQLException {
+    PostgresSql.Column wanted = PostgresSql.Column.of("uuid", ids, id -> id);
+    return sql.query(APPLIED, row -> row.getInt(1), wanted, rows.consumer()).get(0) == ids.size();
   }
 }

@@ -135,4 +135,16 @@ public interface ProgressTable {
    * like a crash. This method changes only the rows that this run has written.
    */
   void cancel(Set<TopicPartition> partitions) throws SQLException;
+
+  /** Returns {@code finished_to} of each of the consumer's rows. */
+  Map<TopicPartition, Long> read() throws SQLException;
+
+  /**
+   * Durably sets a partition's row for an {@code @Idempotent} listener, even to a lower offset.
+   * Such a listener marks no records as in flight, and its rows have the run 0.
+   */
+  void set(TopicPartition partition, long finishedTo) throws SQLException;
+
+  /** Whether the consumer's inbox has all these IDs. This method locks no row. */
+  boolean hasApplied(Set<UUID> ids) throws SQLException;
 }

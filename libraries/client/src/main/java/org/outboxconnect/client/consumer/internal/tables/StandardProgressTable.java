@@ -43,17 +43,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException {
-    Map<TopicPartition, Row> known = new HashMap<>();
-    sql.query(
-            "SELECT topic, partition_number, finished_to, started_to, run, fingerprint FROM %s WHERE consumer = ?"
-                .formatted(table()),
-            row ->
-                new Row(
-                    new TopicPartition(row.getString(1), row.getInt(2)),
-                    new Range(row.getLong(3), row.getLong(4)),
-                    new UUID(row.getLong(5), row.getLong(6))),
-            rows.consumer())
-        .forEach(row -> known.put(row.partition, row));
+    Map<TopicPartition, Row> known = known();
     boolean anyParked =
         sql.number(
                 "SELECT attempts FROM %s WHERE consumer = ? ORDER BY consumer %s"
@@ -79,7 +69,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
       Range batch = requireNonNull(ranges.get(each.partition()));
       if (batch.first() < batch.end() && !each.interrupted()) {
         write(
-            each,
+            each.run() != null,
             List.of(
                 batch.first(),
                 anyInterrupted ? batch.first() : batch.end(),
@@ -91,8 +81,23 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
     return previous;
   }
 
-  private void write(Progress previous, List<?> values) throws SQLException {
-    if (previous.run() == null) {
+  private Map<TopicPartition, Row> known() throws SQLException {
+    Map<TopicPartition, Row> known = new HashMap<>();
+    sql.query(
+            "SELECT topic, partition_number, finished_to, started_to, run, fingerprint FROM %s WHERE consumer = ?"
+                .formatted(table()),
+            row ->
+                new Row(
+                    new TopicPartition(row.getString(1), row.getInt(2)),
+                    new Range(row.getLong(3), row.getLong(4)),
+                    new UUID(row.getLong(5), row.getLong(6))),
+            rows.consumer())
+        .forEach(row -> known.put(row.partition, row));
+    return known;
+  }
+
+  private void write(boolean hasRow, List<?> values) throws SQLException {
+    if (!hasRow) {
       if (!sql.insertIfAbsent(
           "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
               .formatted(table()),
@@ -191,6 +196,33 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
           rows.key(partition),
           rows.run());
     }
+  }
+
+  @Override
+  public Map<TopicPartition, Long> read() throws SQLException {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    known().forEach((partition, row) -> offsets.put(partition, row.unfinished.first()));
+    return offsets;
+  }
+
+  @Override
+  public void set(TopicPartition partition, long finishedTo) throws SQLException {
+    write(hasReached(partition, 0), List.of(finishedTo, finishedTo, 0L, 0L, rows.key(partition)));
+  }
+
+  @Override
+  public boolean hasApplied(Set<UUID> ids) throws SQLException {
+    long found = 0;
+    for (List<UUID> chunk : Sql.chunks(List.copyOf(ids), Sql.MAX_LIST)) {
+      found +=
+          sql.number(
+                  "SELECT COUNT(*) FROM %s WHERE consumer = ? AND message_id IN (%s)"
+                      .formatted(rows.schema().table(), Sql.marks(chunk)),
+                  rows.consumer(),
+                  chunk)
+              .orElseThrow();
+    }
+    return found == ids.size();
   }
 
   /** Sorts the partitions, so that two instances of the consumer lock rows in the same order. */
