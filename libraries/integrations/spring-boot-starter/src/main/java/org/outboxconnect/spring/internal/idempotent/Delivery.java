@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -50,6 +51,11 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
    * The indexes that the method passes to {@code acknowledge} and {@code nack} refer to this list.
    */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
+
+  /**
+   * The inbox IDs of each record in {@link #given}; null unless their transaction has committed.
+   */
+  @Nullable List<List<UUID>> committedIds;
 
   boolean isInMethod;
   private boolean isInTransaction;
@@ -102,6 +108,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     CURRENT.set(this);
     try {
       listener.run();
+      RestoreGuard.delivered(this);
+    } catch (RuntimeException e) {
+      RestoreGuard.failed(this);
+      throw e;
     } finally {
       CURRENT.set(outer);
       // Remove the inbox rows of unacknowledged records, if ManualAcks has postponed that until

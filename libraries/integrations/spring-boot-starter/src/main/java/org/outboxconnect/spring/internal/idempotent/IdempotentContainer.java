@@ -24,14 +24,21 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.internal.ConsumedIds;
+import org.outboxconnect.spring.Idempotent;
+import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.IdempotentConsumers;
+import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.outboxconnect.spring.internal.inbox.KafkaRecords;
+import org.outboxconnect.spring.internal.inbox.ListenerProperties;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.log.LogAccessor;
+import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.BatchMessageListener;
@@ -41,12 +48,17 @@ import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.MessageListener;
 import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
 import org.springframework.kafka.listener.adapter.KafkaBackoffAwareMessageListenerAdapter;
+import org.springframework.kafka.retrytopic.DestinationTopic;
+import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.TopicPartitionOffset;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Wraps a Spring Kafka listener container whose listener calls {@code @Idempotent} methods. */
 final class IdempotentContainer {
+  private static final LogAccessor LOG = new LogAccessor(IdempotentContainer.class);
+
   final AbstractMessageListenerContainer<?, ?> container;
   final Map<Method, InboxBinding> bindings;
 
@@ -62,10 +74,14 @@ final class IdempotentContainer {
   /** Whether this is a main container to which the containers of retry topics belong. */
   volatile boolean hasRetryTopics;
 
+  /** Whether the container also calls a {@code @KafkaHandler} without {@code @Idempotent}. */
+  final boolean hasUnprotectedMethod;
+
   /** The application's listener, without the proxy of an advice chain. */
   private final Object original;
 
   private final boolean isBatch;
+  private final ApplicationContext context;
   private @Nullable Object installed;
 
   IdempotentContainer(
@@ -78,10 +94,21 @@ final class IdempotentContainer {
     this.main = main;
     this.original = listener();
     this.isBatch = original instanceof BatchMessageListener;
+    this.context = context;
+    this.hasUnprotectedMethod =
+        bindings.values().stream().anyMatch(each -> hasUnprotectedSibling(each.method()));
     this.givenUp = new GivenUpRecords(this, context);
     if (main != null) {
       main.hasRetryTopics = true;
     }
+  }
+
+  private static boolean hasUnprotectedSibling(IdempotentMethod handler) {
+    return AnnotatedElementUtils.hasAnnotation(handler.method, KafkaHandler.class)
+        && Stream.of(ReflectionUtils.getUniqueDeclaredMethods(handler.beanClass))
+            .anyMatch(method ->
+                AnnotatedElementUtils.hasAnnotation(method, KafkaHandler.class)
+                    && !AnnotatedElementUtils.hasAnnotation(method, Idempotent.class));
   }
 
   private Object listener() {
@@ -134,22 +161,45 @@ final class IdempotentContainer {
     }
     installed = ListenerAdapters.wrap(original, this);
     container.getContainerProperties().setMessageListener(installed);
+    if (!ConsumerProbe.hook(this)) {
+      LOG.warn(
+          "The listener of group [%s] does not notice a restore of its database, and may create its topics, because its consumer factory has no post-processors. [Hint: use DefaultKafkaConsumerFactory]"
+              .formatted(container.getGroupId()));
+    } else if (main == null && context.getBean(ListenerProperties.class).autoStartup()) {
+      progress().ifPresent(StoredProgress::requireUsable);
+    }
   }
 
   /**
-   * Gives the container a {@link RetryingErrorHandler}, unless the application handles its
-   * failures. The application does that if it has set an error handler, or a transaction manager,
-   * whose rollback an error handler would prevent. Retry topics replace the handler later with
-   * their own.
+   * Returns where the container stores its progress. It stores none unless it commits its own
+   * offsets, and all its methods have one inbox in one SQL database. The container of a dead-letter
+   * topic stores none either, because it applies no records.
    */
-  void retryUnlessHandled(boolean logsMessages) {
-    if (container.getCommonErrorHandler() == null
-        && !UnsafeSettings.hasTransactionManager(container.getContainerProperties())) {
-      container.setCommonErrorHandler(
-          container.getContainerProperties().isAsyncAcks()
-              ? RetryingErrorHandler.forAsyncAcks()
-              : new RetryingErrorHandler(logsMessages));
+  Optional<StoredProgress> progress() {
+    InboxBinding first = bindings.values().iterator().next();
+    if (first.inbox() instanceof JdbcInbox inbox
+        && DataSources.router(inbox.dataSource()).isEmpty()
+        && bindings.values().stream()
+            .allMatch(each ->
+                each.consumer().equals(first.consumer()) && each.manager().equals(first.manager()))
+        && settings().containsKey(ConsumerConfig.GROUP_ID_CONFIG)
+        && !Boolean.parseBoolean("" + settings().get(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG))
+        && !UnsafeSettings.hasTransactionManager(container.getContainerProperties())
+        && !readsDeadLetters()) {
+      String schema = context.getBean(OutboxProperties.class).getInbox().getSchema();
+      return Optional.of(new StoredProgress(inbox.dataSource(), schema, first.consumer()));
     }
+    return Optional.empty();
+  }
+
+  /** Whether the container reads the dead-letter topic that follows a listener's retry topics. */
+  boolean readsDeadLetters() {
+    String mainId = container.getMainListenerId();
+    return mainId != null
+        && context.getBeanProvider(DestinationTopicResolver.class).stream()
+            .flatMap(resolver ->
+                topics().stream().map(topic -> resolver.getDestinationTopicByName(mainId, topic)))
+            .anyMatch(DestinationTopic::isDltTopic);
   }
 
   /**
@@ -201,12 +251,20 @@ final class IdempotentContainer {
   }
 
   boolean reads(String topic) {
+    return reads(container, topic);
+  }
+
+  static boolean reads(AbstractMessageListenerContainer<?, ?> container, String topic) {
     Pattern pattern = container.getContainerProperties().getTopicPattern();
-    return pattern == null ? topics().contains(topic) : pattern.matcher(topic).matches();
+    return pattern == null ? topics(container).contains(topic) : pattern.matcher(topic).matches();
   }
 
   /** Returns the topics that the container names; empty if it subscribes to a pattern. */
   List<String> topics() {
+    return topics(container);
+  }
+
+  private static List<String> topics(AbstractMessageListenerContainer<?, ?> container) {
     ContainerProperties properties = container.getContainerProperties();
     return Stream.concat(
             Stream.ofNullable(properties.getTopics()).flatMap(Stream::of),
@@ -216,11 +274,13 @@ final class IdempotentContainer {
         .toList();
   }
 
-  private ConsumerFactory<?, ?> consumers() {
-    return (ConsumerFactory<?, ?>) requireNonNull(SpringInternals.CONSUMER_FACTORY.on(container));
+  @SuppressWarnings("unchecked")
+  ConsumerFactory<Object, Object> consumers() {
+    return (ConsumerFactory<Object, Object>)
+        requireNonNull(SpringInternals.CONSUMER_FACTORY.on(container));
   }
 
-  private Map<String, Object> settings() {
+  Map<String, Object> settings() {
     Map<String, Object> settings = new HashMap<>(consumers().getConfigurationProperties());
     container
         .getContainerProperties()

@@ -16,6 +16,7 @@ import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.internal.ReusedIds;
 import org.outboxconnect.spring.Idempotent;
 import org.outboxconnect.spring.internal.IdempotentConsumers;
@@ -35,9 +36,9 @@ import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor.AnnotationEnhancer;
 import org.springframework.kafka.config.ContainerPostProcessor;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
-import org.springframework.kafka.retrytopic.DestinationTopic;
-import org.springframework.kafka.retrytopic.DestinationTopicResolver;
+import org.springframework.kafka.listener.MessageListenerContainer;
 
 /**
  * Finds the {@link Idempotent} methods, and connects them to the inbox in two steps.
@@ -161,6 +162,31 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     hasStarted = true;
     checks.check(containers, containers);
     containers.forEach(each -> each.givenUp.watchErrorHandler());
+    retryDeclaredSources();
+  }
+
+  /**
+   * Lets failed records wait in the plain listeners that write inbox rows themselves, as a reactive
+   * service does. An {@link InboxSource} bean names the group and the topics of such a listener.
+   */
+  private void retryDeclaredSources() {
+    for (InboxSource source : context.getBeansOfType(InboxSource.class).values()) {
+      for (var registry : context.getBeansOfType(KafkaListenerEndpointRegistry.class).values()) {
+        for (MessageListenerContainer each : registry.getAllListenerContainers()) {
+          if (each instanceof AbstractMessageListenerContainer<?, ?> container
+              && source.group().equals(container.getGroupId())
+              && source.topics().stream()
+                  .anyMatch(topic -> IdempotentContainer.reads(container, topic))) {
+            retryUnlessHandled(container);
+          }
+        }
+      }
+    }
+  }
+
+  private void retryUnlessHandled(AbstractMessageListenerContainer<?, ?> container) {
+    RetryingErrorHandler.setUnlessHandled(
+        container, context.getBean(ListenerProperties.class).logExceptionMessages());
   }
 
   @Override
@@ -249,7 +275,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
               main,
               context);
       hooked.install();
-      hooked.retryUnlessHandled(context.getBean(ListenerProperties.class).logExceptionMessages());
+      retryUnlessHandled(container);
       main = main == null ? hooked : main;
       if (hasStarted) {
         // Check this container separately. It belongs to a lazy or prototype bean, and was created
@@ -280,31 +306,17 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
   }
 
+  /**
+   * Omits the container of a dead-letter topic, which applies no records. Such a topic may keep its
+   * records forever, and would then prevent all pruning.
+   */
   @Override
   public List<Reader> readers() {
     return containers.stream()
-        .filter(each -> !readsDeadLetters(each))
+        .filter(each -> !each.readsDeadLetters())
         .flatMap(each -> each.readers().stream())
         .distinct()
         .toList();
-  }
-
-  /**
-   * Whether the container reads the dead-letter topic that follows a listener's retry topics.
-   *
-   * <p>An old inbox row is pruned only if Kafka cannot redeliver its record to any container that
-   * {@link #readers} returns. A dead-letter topic may keep its records forever, and could thus
-   * prevent all pruning. {@code readers} therefore omits a dead-letter container. That is safe,
-   * because the handler of such a container applies no records.
-   */
-  private boolean readsDeadLetters(IdempotentContainer each) {
-    String mainId = each.container.getMainListenerId();
-    return mainId != null
-        && context.getBeanProvider(DestinationTopicResolver.class).stream()
-            .flatMap(resolver ->
-                each.topics().stream()
-                    .map(topic -> resolver.getDestinationTopicByName(mainId, topic)))
-            .anyMatch(DestinationTopic::isDltTopic);
   }
 
   @Override

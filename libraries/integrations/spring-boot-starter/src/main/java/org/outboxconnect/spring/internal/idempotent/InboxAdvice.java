@@ -77,6 +77,7 @@ final class InboxAdvice implements MethodInterceptor {
         new TransactionSynchronization() {
           @Override
           public void afterCommit() {
+            delivery.committedIds = select(ids, fresh);
             binding.duplicates().note(fresh.length, ids.size() - fresh.length);
             binding
                 .metrics()

@@ -21,19 +21,22 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.internal.Redacted;
 import org.outboxconnect.contract.internal.Causes;
 import org.springframework.core.log.LogAccessor;
+import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.SeekUtils;
+import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
 import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.util.backoff.FixedBackOff;
 
 /**
- * The error handler of an {@code @Idempotent} listener whose application has none of its own. It
- * retries a failed record until the record is applied. Spring Kafka's default handler would skip
- * the record after ten immediate attempts, so a short outage of the database would lose records.
+ * The error handler of a listener with an inbox, if its application has none of its own. It retries
+ * a failed record until the record is applied. Spring Kafka's default handler would skip the record
+ * after ten immediate attempts, so a short outage of the database would lose records.
  *
  * <p>During the backoff, only the record's partition is paused. The consumer keeps polling, so it
  * stays in its group and serves its other partitions. Thread-safe.
@@ -55,15 +58,34 @@ final class RetryingErrorHandler implements CommonErrorHandler {
   /**
    * @param logsMessages whether the log shows the messages of exceptions, which can quote a record
    */
-  RetryingErrorHandler(boolean logsMessages) {
+  private RetryingErrorHandler(boolean logsMessages) {
     this.logsMessages = logsMessages;
+  }
+
+  /**
+   * Gives the container this handler, unless the application handles its failures. The application
+   * does that if it has set an error handler, or a transaction manager, whose rollback an error
+   * handler would prevent. Retry topics replace the handler later with their own.
+   */
+  static void setUnlessHandled(
+      AbstractMessageListenerContainer<?, ?> container, boolean logsMessages) {
+    ContainerProperties properties = container.getContainerProperties();
+    if (container.getCommonErrorHandler() == null
+        && !UnsafeSettings.hasTransactionManager(properties)) {
+      boolean isAsync =
+          properties.isAsyncAcks()
+              || (properties.getMessageListener() instanceof AsyncRepliesAware listener
+                  && listener.isAsyncReplies());
+      container.setCommonErrorHandler(
+          isAsync ? forAsyncAcks() : new RetryingErrorHandler(logsMessages));
+    }
   }
 
   /**
    * Returns a handler that never skips a record, for a container with {@code asyncAcks}. Such a
    * container stays paused after a failure unless the handler is one of Spring Kafka's own.
    */
-  static CommonErrorHandler forAsyncAcks() {
+  private static CommonErrorHandler forAsyncAcks() {
     DefaultErrorHandler handler =
         new DefaultErrorHandler(new FixedBackOff(1_000, FixedBackOff.UNLIMITED_ATTEMPTS));
     handler.setClassifications(Map.of(), true);

@@ -137,6 +137,14 @@ class DefaultRetriesIT {
           factory.setRecordInterceptor(counting(failures));
         });
     List<String> values = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
+    // Without its row, the listener would not be called during the outage.
+    await()
+        .atMost(PATIENCE)
+        .until(() ->
+            !service
+                .jdbc
+                .queryForList("SELECT FROM inbox_progress WHERE topic = ?", topic)
+                .isEmpty());
 
     setReadOnly(true);
     try {
@@ -273,10 +281,8 @@ class DefaultRetriesIT {
         factory -> {
           factory.setCommonErrorHandler(null);
           if (failing.equals("deserializer")) {
-            factory
-                .getContainerProperties()
-                .getKafkaConsumerProperties()
-                .put("value.deserializer", FailingDeserializer.class.getName());
+            Service.setConsumerProperty(
+                factory, "value.deserializer", FailingDeserializer.class.getName());
           }
         });
 

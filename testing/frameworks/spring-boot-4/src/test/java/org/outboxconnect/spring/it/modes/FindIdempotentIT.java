@@ -81,7 +81,8 @@ class FindIdempotentIT {
                       new DeadLetterPublishingRecoverer(template), new FixedBackOff(0, 0))));
       service.awaitOffset(listener.group, topic, 2);
       String consumer = "--for-consumer=" + listener.group;
-      outboxctl(0, "replay", "--topic", topic, "--since=1h", consumer, "--follow-ups=publish", "--yes");
+      outboxctl(
+          0, "replay", "--topic", topic, "--since=1h", consumer, "--follow-ups=publish", "--yes");
       service.awaitOffset(listener.group, topic, 4);
       assertThat(service.effects(listener.id)).containsExactly("a", "a", "c");
     }

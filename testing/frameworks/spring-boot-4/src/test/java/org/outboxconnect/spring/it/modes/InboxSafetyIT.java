@@ -205,7 +205,7 @@ class InboxSafetyIT {
   }
 
   @Test
-  void should_refuse_manual_acknowledgments_without_the_delete_privilege() {
+  void should_refuse_a_listener_that_lacks_a_privilege() {
     String role = "r" + UUID.randomUUID().toString().replace("-", "");
     try (Service owner = new Service(Service.Empty.class, true, properties)) {
       owner.jdbc.execute(
@@ -215,6 +215,11 @@ class InboxSafetyIT {
     properties.put("spring.datasource.hikari.connection-init-sql", "SET ROLE " + role);
     properties.put("outbox.migrations.enabled", false);
     try (Service service = new Service(Service.Empty.class, true, properties)) {
+      assertThatThrownBy(() -> service.add(new Listener.Single().reading(topic), factory -> {}))
+          .hasStackTraceContaining("INSERT and UPDATE on inbox_progress");
+      service.jdbc.execute(
+          "RESET ROLE; GRANT SELECT, INSERT, UPDATE ON inbox_progress TO %1$s; SET ROLE %1$s"
+              .formatted(role));
       Listener listener = new Listener.Manual((self, value, acknowledgment) -> {}).reading(topic);
 
       assertThatThrownBy(() -> service.add(listener, set("ackMode=MANUAL")))

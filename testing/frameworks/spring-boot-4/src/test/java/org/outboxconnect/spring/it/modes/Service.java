@@ -81,6 +81,13 @@ final class Service implements AutoCloseable {
     return context.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer(listener.id);
   }
 
+  /** A factory does not pass its own {@code kafkaConsumerProperties} on to its containers. */
+  static void setConsumerProperty(
+      ConcurrentKafkaListenerContainerFactory<String, String> factory, String key, String value) {
+    factory.setContainerCustomizer(container ->
+        container.getContainerProperties().getKafkaConsumerProperties().put(key, value));
+  }
+
   /** Each value is also the record's event ID. */
   void send(String topic, List<String> values) {
     for (String value : values) {

@@ -2,12 +2,16 @@ package org.outboxconnect.spring.it.reactive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.spring.AggregateEvent;
 import org.outboxconnect.spring.AggregateId;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.reactive.TransactionalOperator;
@@ -35,6 +39,12 @@ public class ReactiveOrders {
 
   // sample: end
 
+  // sample: consume-once
+  @Bean // makes failed records wait, and lets the starter prune the inbox
+  static InboxSource shippingSource(@Value("${orders.topic}") String topic) {
+    return InboxSource.of("shipping", Map.of("group.id", "shipping"), topic);
+  }
+
   // sample: consume
   @KafkaListener(topics = "${orders.topic}", groupId = "shipping")
   void on(ConsumerRecord<String, String> event) {
@@ -50,6 +60,7 @@ public class ReactiveOrders {
         .block(); // Kafka's offset is committed only after that
   }
 
+  // sample: end
   // sample: end
 
   public Mono<Void> ship(String orderId) {

@@ -32,6 +32,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
@@ -233,6 +235,41 @@ class ReactiveServiceIT {
       assertThat(FailingOnce.HAS_FAILED).isTrue();
       assertThat(jdbc.queryForList("SELECT order_id FROM shipments", String.class))
           .containsExactly("o-1", "o-2");
+    }
+  }
+
+  static class Unrelated {
+    @KafkaListener(id = "mail", topics = "${orders.topic}")
+    void on(String event) {}
+  }
+
+  @Import({ReactiveOrders.class, Unrelated.class})
+  static class Guide {}
+
+  /** The outage outlasts the ten attempts of Spring Kafka's default handler. */
+  @Test
+  void should_let_records_wait_while_the_database_refuses_them() {
+    Map<String, Object> properties = shop.propertiesOfExample();
+    jdbc.execute(
+        """
+        CREATE SEQUENCE attempts;
+        GRANT ALL ON attempts TO PUBLIC;
+        ALTER TABLE shipments ADD CONSTRAINT outage CHECK (nextval('attempts') > 10)\
+        """);
+    try (ConfigurableApplicationContext app = Servers.start(Guide.class, properties)) {
+      app.getBean(ReactiveOrders.class).place("o-1").block();
+      app.getBean(ReactiveOrders.class).place("o-2").block();
+
+      await()
+          .atMost(GENEROUS.multipliedBy(2))
+          .until(
+              () -> jdbc.queryForList("SELECT FROM shipments WHERE order_id = 'o-2'").size() == 1);
+      assertThat(jdbc.queryForList("SELECT order_id FROM shipments", String.class))
+          .containsExactly("o-1", "o-2");
+      assertThat(jdbc.queryForObject("SELECT last_value FROM attempts", Long.class)).isEqualTo(12);
+      assertThat(app.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("mail"))
+          .extracting("commonErrorHandler")
+          .isNull();
     }
   }
 
