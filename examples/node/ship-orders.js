@@ -13,7 +13,13 @@ async function ship({ key: orderId, headers }) {
   const client = await pool.connect();
   try {
     await client.query("BEGIN");
-    const { rows } = await client.query("SELECT outbox_connect.inbox_first_time($1, $2) AS first", [name, eventId]);
+    const { rows } = await client.query("SELECT outbox_connect.inbox_first_record($1, $2, $3, $4, $5) AS first", [
+      name,
+      eventId,
+      orderId,
+      headers.get("eventType"),
+      headers.get("outboxReplayFor"),
+    ]);
     if (rows[0].first) {
       await client.query("INSERT INTO shipments (event_id, order_id) VALUES ($1, $2)", [eventId, orderId]);
     }

@@ -30,14 +30,17 @@ def ship_orders(connection, bootstrap_servers):
 
 
 def ship(connection, record):
-    headers = dict(record.headers())
-    event_id = headers["eventId"].decode()
+    headers = {name: value.decode() for name, value in record.headers() if value is not None}
+    event_id = headers["eventId"]
     order_id = record.key().decode()
     with connection.transaction():
-        (first,) = connection.execute("SELECT outbox_connect.inbox_first_time(%s, %s)", [NAME, event_id]).fetchone()
+        (first,) = connection.execute(
+            "SELECT outbox_connect.inbox_first_record(%s, %s, %s, %s, %s)",
+            [NAME, event_id, order_id, headers.get("eventType"), headers.get("outboxReplayFor")],
+        ).fetchone()
         if first:
             connection.execute("INSERT INTO shipments (event_id, order_id) VALUES (%s, %s)", [event_id, order_id])
-    print("Shipped" if first else "Duplicate", order_id, headers.get("traceparent", b"").decode(), flush=True)
+    print("Shipped" if first else "Duplicate", order_id, headers.get("traceparent", ""), flush=True)
 # sample: end
 
 

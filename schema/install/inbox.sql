@@ -32,10 +32,16 @@ $block$;
 
 -- Holds one row for each message (event) that a consumer has applied. The consumer inserts the row in the transaction that
 -- applies the message, so a conflict on the primary key shows that the message is a duplicate.
+--
+-- Records with different keys or event types can share an event ID, for example if Kafka Streams has derived them from one
+-- event. The first of them gets the row of that ID, and key_hash and type_hash tell it from the others. Each of the others
+-- gets a row under its "own ID", which is derived from the event ID, the key and the type.
 CREATE TABLE inbox (
   consumer    text        NOT NULL,
   message_id  uuid        NOT NULL,
   received_at timestamptz NOT NULL DEFAULT now(),
+  key_hash    bigint,
+  type_hash   bigint,
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
@@ -54,6 +60,8 @@ COMMENT ON COLUMN inbox.consumer IS 'The name of the consumer, unique within thi
 COMMENT ON COLUMN inbox.message_id IS 'The event ID, from the header eventId or id.';
 COMMENT ON COLUMN inbox.received_at IS
   'When the transaction began. Keep rows for longer than Kafka can redeliver their records.';
+COMMENT ON COLUMN inbox.key_hash IS 'A hash of the record key. NULL matches every key.';
+COMMENT ON COLUMN inbox.type_hash IS 'A hash of the event type. NULL matches every type.';
 
 -- Holds, for each consumer and Kafka partition, the offsets of the last batch of records that the Java class InboxConsumer
 -- started to process. InboxConsumer updates the row twice per batch: it advances started_to when it starts the batch, and
@@ -118,6 +126,8 @@ COMMENT ON COLUMN inbox_attempt.error IS
 -- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
 -- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
 --   attempt, and to NULL afterwards.
+-- - own_id, record_key_hash and record_type_hash let pruning tell whether a row of the inbox is of this record, or of another
+--   one with its event ID.
 CREATE TABLE inbox_parked (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -131,6 +141,9 @@ CREATE TABLE inbox_parked (
   parked_at     timestamptz NOT NULL DEFAULT now(),
   key_hash      bigint      GENERATED ALWAYS AS (hashtextextended(message_key, 0)) STORED,
   retry         text,
+  own_id        uuid,
+  record_key_hash  bigint,
+  record_type_hash bigint,
 
   CONSTRAINT inbox_parked_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
   CONSTRAINT inbox_parked_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
@@ -158,6 +171,86 @@ COMMENT ON COLUMN inbox_parked.error IS
 COMMENT ON COLUMN inbox_parked.key_hash IS 'A hash of the key for the index, whose entries have a size limit.';
 COMMENT ON COLUMN inbox_parked.retry IS
   'Set it to requested, and the running consumer redrives the record once. It sets running before the attempt, and NULL afterwards.';
+COMMENT ON COLUMN inbox_parked.own_id IS 'The ID that the record gets in the inbox if another record has its message_id.';
+COMMENT ON COLUMN inbox_parked.record_key_hash IS 'The key_hash that the record gets in the inbox.';
+COMMENT ON COLUMN inbox_parked.record_type_hash IS 'The type_hash that the record gets in the inbox.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Inserts a row with hashes for each of the distinct message IDs, and returns the IDs that it has not inserted. It refuses an
+-- ID if the inbox has a row under that ID, or under the record's own ID at the same index of own_ids. The caller then
+-- compares the hashes of the existing row; see the table inbox. The own ID is NULL for a record that has none.
+--
+-- inbox_record explains the durable commit, the two inserts, their order, and the missing search_path. Sequential scans are
+-- off, because a session could otherwise keep the plan that it has made while the table was small.
+CREATE FUNCTION inbox_claim(consumer text, message_ids uuid[], own_ids uuid[], key_hashes bigint[], type_hashes bigint[])
+RETURNS uuid[]
+LANGUAGE plpgsql VOLATILE
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+#variable_conflict use_column
+DECLARE
+  taken uuid[]; -- the own IDs that have a row
+BEGIN
+  IF pg_catalog.current_setting('synchronous_commit') = 'off' THEN
+    PERFORM pg_catalog.set_config('synchronous_commit', 'on', true);
+  END IF;
+  IF pg_catalog.current_setting('transaction_isolation') = 'serializable' THEN
+    -- A query would conflict with the inserts of all other consumers, so insert the own IDs, and roll that back.
+    BEGIN
+      WITH inserted AS (
+        INSERT INTO inbox (consumer, message_id)
+        SELECT inbox_claim.consumer, id FROM pg_catalog.unnest(own_ids) AS id WHERE id IS NOT NULL ORDER BY id
+        ON CONFLICT (consumer, message_id) DO NOTHING RETURNING message_id)
+      SELECT ARRAY(SELECT pg_catalog.unnest(own_ids) EXCEPT SELECT message_id FROM inserted) INTO taken;
+      RAISE SQLSTATE 'OBUND';
+    EXCEPTION WHEN SQLSTATE 'OBUND' THEN
+      NULL;
+    END;
+  ELSIF pg_catalog.pg_partition_root('inbox'::regclass) IS NOT NULL THEN
+    taken := ARRAY(SELECT message_id FROM inbox_hashes('inbox', inbox_claim.consumer, own_ids));
+  ELSE
+    taken := ARRAY(SELECT id FROM pg_catalog.unnest(own_ids) AS wanted (id) WHERE EXISTS (
+      SELECT FROM inbox WHERE consumer = inbox_claim.consumer AND message_id = wanted.id OFFSET 0));
+  END IF;
+
+  -- A record whose own ID is taken inserts that ID. The insert fails, which writes the WAL that makes the commit wait.
+  BEGIN
+    INSERT INTO inbox (consumer, message_id, key_hash, type_hash)
+    SELECT inbox_claim.consumer, CASE WHEN own = ANY (taken) THEN own ELSE id END, of_key, of_type
+    FROM unnest(message_ids, own_ids, key_hashes, type_hashes) AS given (id, own, of_key, of_type) ORDER BY 2;
+    RETURN '{}';
+  EXCEPTION WHEN unique_violation THEN
+    WITH inserted AS (
+      INSERT INTO inbox (consumer, message_id, key_hash, type_hash)
+      SELECT inbox_claim.consumer, CASE WHEN own = ANY (taken) THEN own ELSE id END, of_key, of_type
+      FROM unnest(message_ids, own_ids, key_hashes, type_hashes) AS given (id, own, of_key, of_type) ORDER BY 2
+      ON CONFLICT (consumer, message_id) DO NOTHING RETURNING message_id)
+    SELECT ARRAY(SELECT pg_catalog.unnest(message_ids) EXCEPT SELECT message_id FROM inserted) INTO taken;
+    RETURN taken;
+  END;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_claim(text, uuid[], uuid[], bigint[], bigint[]) IS
+  'Private: Records messages with the hashes of their keys and types, and returns the IDs that it has not inserted.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Calls inbox_claim for the inbox of this function's schema, as inbox_record_local calls inbox_record.
+CREATE FUNCTION inbox_claim_local(consumer text, message_ids uuid[], own_ids uuid[], key_hashes bigint[], type_hashes bigint[])
+RETURNS uuid[]
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+BEGIN
+  RETURN inbox_claim(consumer, message_ids, own_ids, key_hashes, type_hashes);
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_claim_local(text, uuid[], uuid[], bigint[], bigint[]) IS
+  'Private: Like inbox_claim, but always uses the inbox in the schema of this function.';
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -382,6 +475,44 @@ COMMENT ON FUNCTION inbox_first_id(timestamp with time zone) IS 'Returns the sma
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records one Kafka record in the inbox, and returns whether the consumer must apply it. It is for consumers without the Java
+-- client, and derives the same hashes and the same own ID as that client's class InboxEntry; see the table inbox.
+CREATE FUNCTION inbox_first_record(consumer text, event_id uuid, record_key text, event_type text, replay_for text)
+RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, inbox_home, pg_temp
+AS $function$
+DECLARE
+  low_62_bits CONSTANT bigint := 4611686018427387903;
+  key_text CONSTANT text := coalesce(encode(convert_to(record_key, 'UTF8'), 'hex'), 'none');
+  of_key CONSTANT bigint := ('x' || right(md5(key_text), 16))::bit(64)::bigint & low_62_bits;
+  of_type CONSTANT bigint := ('x' || right(md5(convert_to(event_type, 'UTF8')), 16))::bit(64)::bigint & low_62_bits;
+  digest CONSTANT text := md5(
+    convert_to('reused ' || event_id, 'UTF8') || decode('00', 'hex') || convert_to(concat_ws(' ', key_text, event_type), 'UTF8'));
+  -- A name-based UUID of version 3, which begins with the timestamp of the event ID.
+  own_id CONSTANT uuid := left(event_id::text, 13) || '3' || substr(digest, 14, 3)
+    || to_hex(8 | (('x' || substr(digest, 17, 1))::bit(4)::integer & 3)) || substr(digest, 18);
+BEGIN
+  IF replay_for <> consumer THEN
+    RETURN false;
+  ELSIF inbox_claim(consumer, ARRAY[event_id], ARRAY[own_id], ARRAY[of_key], ARRAY[of_type]) = '{}' THEN
+    RETURN true;
+  END IF;
+  IF EXISTS (
+    SELECT FROM inbox_hashes('inbox', consumer, ARRAY[event_id])
+    WHERE key_hash >= 0 AND key_hash <> of_key OR type_hash <> of_type)
+  THEN
+    RETURN inbox_first_time(consumer, own_id);
+  END IF;
+  RETURN false;
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_first_record(text, uuid, text, text, text) IS
+  'Records that the consumer applies this Kafka record, given its key and its headers eventId, eventType and outboxReplayFor. Returns false for a duplicate, and for a replay for another consumer. Records that share an event ID are duplicates only if they have the same key and type. Call it in the transaction that applies the record.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Records one message ID in the inbox, and returns true if the ID is new for this consumer, or false for a duplicate. A
 -- consumer calls it in the transaction that applies the message. inbox_record returns the IDs that were already recorded,
 -- so an empty result means that the ID is new.
@@ -396,6 +527,29 @@ $function$;
 
 COMMENT ON FUNCTION inbox_first_time(text, uuid) IS
   'Records that the consumer applies this message. Returns true the first time, and false for a duplicate. Call it in the transaction that applies the message.';
+$source$, 'inbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the hashes of a consumer's rows with these IDs. Each call is planned with the range of its IDs. A cached plan would
+-- lock the old partitions, which pruning must truncate, or could be one that was made while the table was small.
+CREATE FUNCTION inbox_hashes(inbox regclass, consumer text, message_ids uuid[])
+RETURNS TABLE (message_id uuid, key_hash bigint, type_hash bigint)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+BEGIN
+  RETURN QUERY EXECUTE format($query$
+    SELECT found.* FROM unnest($2) AS wanted, LATERAL (
+      SELECT message_id, key_hash, type_hash FROM %s
+      WHERE consumer = $1 AND message_id = wanted AND message_id BETWEEN $3 AND $4 OFFSET 0) AS found $query$, inbox)
+  USING consumer, message_ids,
+    (SELECT id FROM unnest(message_ids) AS id ORDER BY id LIMIT 1),
+    (SELECT id FROM unnest(message_ids) AS id ORDER BY id DESC NULLS LAST LIMIT 1);
+END
+$function$;
+
+COMMENT ON FUNCTION inbox_hashes(regclass, text, uuid[]) IS 'Private: Returns the hashes of the inbox rows with these IDs.';
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -425,8 +579,10 @@ LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   WITH listed (kind, name, signature) AS (VALUES
-    ('table', 'inbox', 'consumer, message_id, received_at'),
+    ('table', 'inbox', 'consumer, message_id, received_at, key_hash, type_hash'),
     ('table', 'inbox_attempt', 'consumer, topic, partition, record_offset, attempts, error, last_at'),
+    ('function', 'inbox_claim', 'text, uuid[], uuid[], bigint[], bigint[]'),
+    ('function', 'inbox_claim_local', 'text, uuid[], uuid[], bigint[], bigint[]'),
     ('function', 'inbox_create_partitioned', 'integer'),
     ('function', 'inbox_create_partitions', 'integer, date'),
     ('function', 'inbox_delete_rows', 'regclass, timestamp with time zone, timestamp with time zone, integer'),
@@ -434,11 +590,13 @@ AS $function$
     ('procedure', 'inbox_drop_partitions', 'integer'),
     ('function', 'inbox_empty_partition', 'timestamp with time zone'),
     ('function', 'inbox_first_id', 'timestamp with time zone'),
+    ('function', 'inbox_first_record', 'text, uuid, text, text, text'),
     ('function', 'inbox_first_time', 'text, uuid'),
+    ('function', 'inbox_hashes', 'regclass, text, uuid[]'),
     ('function', 'inbox_id_time', 'uuid'),
     ('function', 'inbox_installed_objects', ''),
     ('function', 'inbox_installed_version', ''),
-    ('table', 'inbox_parked', 'consumer, topic, partition, record_offset, message_key, message_id, reason, error, attempts, parked_at, key_hash, retry'),
+    ('table', 'inbox_parked', 'consumer, topic, partition, record_offset, message_key, message_id, reason, error, attempts, parked_at, key_hash, retry, own_id, record_key_hash, record_type_hash'),
     ('function', 'inbox_partitions', ''),
     ('table', 'inbox_progress', 'consumer, topic, partition, finished_to, started_to, run, started_at'),
     ('function', 'inbox_prune', 'interval, integer'),
@@ -477,7 +635,7 @@ CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 11 -- of Outbox Connect
+  SELECT 12 -- of Outbox Connect
   -- V8 removes a leftover of this function only if it has the text "SELECT 8 -- of Outbox Connect".
 $function$;
 
@@ -618,7 +776,7 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
 -- The consumer dead-letters one record, and applies the other. The dead letter remains, even after both records have
 -- expired from their topic. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate.
 -- Once the ID is pruned, a redrive would apply the message a second time. The dead letter therefore has to be deleted
--- before the ID.
+-- before the ID. A dead letter stays if the row of its ID may be that of a record with another key or event type.
 --
 -- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
@@ -627,8 +785,13 @@ SET search_path = pg_catalog, inbox_home, pg_temp
 AS $function$
 BEGIN
   IF EXISTS (SELECT FROM inbox_parked) THEN -- or all partitions of the inbox would be locked for nothing
-    DELETE FROM inbox_parked AS parked WHERE until > (
-      SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id);
+    DELETE FROM inbox_parked AS parked
+    WHERE until > (
+        SELECT received_at FROM inbox
+        WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id
+          AND (inbox.key_hash IS NULL
+            OR inbox.key_hash = parked.record_key_hash AND (inbox.type_hash = parked.record_type_hash) IS NOT FALSE))
+      OR until > (SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.own_id);
   END IF;
 END
 $function$;
@@ -833,7 +996,8 @@ DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   new_names CONSTANT name[] := ARRAY(SELECT name FROM inbox_installed_objects());
   for_everyone CONSTANT name[] := '{
-    inbox_record, inbox_record_local, inbox_first_time, inbox_installed_version, inbox_installed_objects}';
+    inbox_record, inbox_record_local, inbox_claim, inbox_claim_local, inbox_hashes, inbox_first_time, inbox_first_record,
+    inbox_installed_version, inbox_installed_objects}';
   keeps_default_privileges CONSTANT name[] := '{
     inbox, inbox_progress, inbox_attempt, inbox_parked, inbox_first_id, inbox_id_time, inbox_partitions,
     inbox_prune_until, inbox_delete_rows, inbox_empty_partition, inbox_unpark_applied}';

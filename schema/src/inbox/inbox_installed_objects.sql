@@ -11,8 +11,10 @@ LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   WITH listed (kind, name, signature) AS (VALUES
-    ('table', 'inbox', 'consumer, message_id, received_at'),
+    ('table', 'inbox', 'consumer, message_id, received_at, key_hash, type_hash'),
     ('table', 'inbox_attempt', 'consumer, topic, partition, record_offset, attempts, error, last_at'),
+    ('function', 'inbox_claim', 'text, uuid[], uuid[], bigint[], bigint[]'),
+    ('function', 'inbox_claim_local', 'text, uuid[], uuid[], bigint[], bigint[]'),
     ('function', 'inbox_create_partitioned', 'integer'),
     ('function', 'inbox_create_partitions', 'integer, date'),
     ('function', 'inbox_delete_rows', 'regclass, timestamp with time zone, timestamp with time zone, integer'),
@@ -20,11 +22,13 @@ AS $function$
     ('procedure', 'inbox_drop_partitions', 'integer'),
     ('function', 'inbox_empty_partition', 'timestamp with time zone'),
     ('function', 'inbox_first_id', 'timestamp with time zone'),
+    ('function', 'inbox_first_record', 'text, uuid, text, text, text'),
     ('function', 'inbox_first_time', 'text, uuid'),
+    ('function', 'inbox_hashes', 'regclass, text, uuid[]'),
     ('function', 'inbox_id_time', 'uuid'),
     ('function', 'inbox_installed_objects', ''),
     ('function', 'inbox_installed_version', ''),
-    ('table', 'inbox_parked', 'consumer, topic, partition, record_offset, message_key, message_id, reason, error, attempts, parked_at, key_hash, retry'),
+    ('table', 'inbox_parked', 'consumer, topic, partition, record_offset, message_key, message_id, reason, error, attempts, parked_at, key_hash, retry, own_id, record_key_hash, record_type_hash'),
     ('function', 'inbox_partitions', ''),
     ('table', 'inbox_progress', 'consumer, topic, partition, finished_to, started_to, run, started_at'),
     ('function', 'inbox_prune', 'interval, integer'),

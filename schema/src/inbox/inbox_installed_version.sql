@@ -12,7 +12,7 @@ CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 11 -- of Outbox Connect
+  SELECT 12 -- of Outbox Connect
   -- V8 removes a leftover of this function only if it has the text "SELECT 8 -- of Outbox Connect".
 $function$;
 

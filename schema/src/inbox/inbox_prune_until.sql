@@ -80,7 +80,7 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
 -- The consumer dead-letters one record, and applies the other. The dead letter remains, even after both records have
 -- expired from their topic. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate.
 -- Once the ID is pruned, a redrive would apply the message a second time. The dead letter therefore has to be deleted
--- before the ID.
+-- before the ID. A dead letter stays if the row of its ID may be that of a record with another key or event type.
 --
 -- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
@@ -89,8 +89,13 @@ SET search_path = pg_catalog, inbox_home, pg_temp
 AS $function$
 BEGIN
   IF EXISTS (SELECT FROM inbox_parked) THEN -- or all partitions of the inbox would be locked for nothing
-    DELETE FROM inbox_parked AS parked WHERE until > (
-      SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id);
+    DELETE FROM inbox_parked AS parked
+    WHERE until > (
+        SELECT received_at FROM inbox
+        WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.message_id
+          AND (inbox.key_hash IS NULL
+            OR inbox.key_hash = parked.record_key_hash AND (inbox.type_hash = parked.record_type_hash) IS NOT FALSE))
+      OR until > (SELECT received_at FROM inbox WHERE inbox.consumer = parked.consumer AND inbox.message_id = parked.own_id);
   END IF;
 END
 $function$;

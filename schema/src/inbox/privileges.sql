@@ -13,7 +13,8 @@ DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
   new_names CONSTANT name[] := :new_names;
   for_everyone CONSTANT name[] := '{
-    inbox_record, inbox_record_local, inbox_first_time, inbox_installed_version, inbox_installed_objects}';
+    inbox_record, inbox_record_local, inbox_claim, inbox_claim_local, inbox_hashes, inbox_first_time, inbox_first_record,
+    inbox_installed_version, inbox_installed_objects}';
   keeps_default_privileges CONSTANT name[] := '{
     inbox, inbox_progress, inbox_attempt, inbox_parked, inbox_first_id, inbox_id_time, inbox_partitions,
     inbox_prune_until, inbox_delete_rows, inbox_empty_partition, inbox_unpark_applied}';

@@ -15,10 +15,16 @@ $block$;
 
 -- Holds one row for each message (event) that a consumer has applied. The consumer inserts the row in the transaction that
 -- applies the message, so a conflict on the primary key shows that the message is a duplicate.
+--
+-- Records with different keys or event types can share an event ID, for example if Kafka Streams has derived them from one
+-- event. The first of them gets the row of that ID, and key_hash and type_hash tell it from the others. Each of the others
+-- gets a row under its "own ID", which is derived from the event ID, the key and the type.
 CREATE TABLE inbox (
   consumer    text        NOT NULL,
   message_id  uuid        NOT NULL,
   received_at timestamptz NOT NULL DEFAULT now(),
+  key_hash    bigint,
+  type_hash   bigint,
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
@@ -37,6 +43,8 @@ COMMENT ON COLUMN inbox.consumer IS 'The name of the consumer, unique within thi
 COMMENT ON COLUMN inbox.message_id IS 'The event ID, from the header eventId or id.';
 COMMENT ON COLUMN inbox.received_at IS
   'When the transaction began. Keep rows for longer than Kafka can redeliver their records.';
+COMMENT ON COLUMN inbox.key_hash IS 'A hash of the record key. NULL matches every key.';
+COMMENT ON COLUMN inbox.type_hash IS 'A hash of the event type. NULL matches every type.';
 
 -- Holds, for each consumer and Kafka partition, the offsets of the last batch of records that the Java class InboxConsumer
 -- started to process. InboxConsumer updates the row twice per batch: it advances started_to when it starts the batch, and
@@ -101,6 +109,8 @@ COMMENT ON COLUMN inbox_attempt.error IS
 -- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
 -- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
 --   attempt, and to NULL afterwards.
+-- - own_id, record_key_hash and record_type_hash let pruning tell whether a row of the inbox is of this record, or of another
+--   one with its event ID.
 CREATE TABLE inbox_parked (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -114,6 +124,9 @@ CREATE TABLE inbox_parked (
   parked_at     timestamptz NOT NULL DEFAULT now(),
   key_hash      bigint      GENERATED ALWAYS AS (hashtextextended(message_key, 0)) STORED,
   retry         text,
+  own_id        uuid,
+  record_key_hash  bigint,
+  record_type_hash bigint,
 
   CONSTRAINT inbox_parked_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
   CONSTRAINT inbox_parked_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
@@ -141,3 +154,6 @@ COMMENT ON COLUMN inbox_parked.error IS
 COMMENT ON COLUMN inbox_parked.key_hash IS 'A hash of the key for the index, whose entries have a size limit.';
 COMMENT ON COLUMN inbox_parked.retry IS
   'Set it to requested, and the running consumer redrives the record once. It sets running before the attempt, and NULL afterwards.';
+COMMENT ON COLUMN inbox_parked.own_id IS 'The ID that the record gets in the inbox if another record has its message_id.';
+COMMENT ON COLUMN inbox_parked.record_key_hash IS 'The key_hash that the record gets in the inbox.';
+COMMENT ON COLUMN inbox_parked.record_type_hash IS 'The type_hash that the record gets in the inbox.';

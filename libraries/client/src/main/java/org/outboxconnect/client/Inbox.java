@@ -2,6 +2,7 @@ package org.outboxconnect.client;
 
 import static java.util.Objects.requireNonNull;
 
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -9,13 +10,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.FollowUps;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
+import org.outboxconnect.client.internal.RecordIds;
+import org.outboxconnect.client.internal.ReplayCopies;
 import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.client.internal.Text;
 import org.outboxconnect.client.internal.Transactions;
 import org.outboxconnect.client.internal.jdbc.InboxRecorder;
+import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
  * Records which messages a consumer has applied, in the transaction that applies them, so that a
@@ -65,6 +74,19 @@ public final class Inbox {
     return Backend.of(connection) instanceof StandardBackend ? standard : postgres;
   }
 
+  /** Records the entries in the caller's transaction. */
+  List<Recorded> insert(Connection connection, List<InboxEntry> entries, String what)
+      throws SQLException {
+    return recorder(connection).on(connection, what).record(entries);
+  }
+
+  private List<InboxOutcome> insertIds(Connection connection, List<UUID> ids, String what)
+      throws SQLException {
+    return insert(connection, ids.stream().map(InboxEntry::unique).toList(), what).stream()
+        .map(each -> each.isNew() ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
+        .toList();
+  }
+
   /**
    * Returns the inbox of one consumer. Consumers with different names each apply a message once.
    *
@@ -109,7 +131,8 @@ public final class Inbox {
    * again, and can name a consumer that is to apply them a second time. If the replay names this
    * consumer, the result is a new ID, which is derived from the event's ID and the replay's ID. The
    * inbox has not recorded that ID before, so the consumer applies the event exactly once more,
-   * however often the replayed record is delivered.
+   * however often the replayed record is delivered. If the replay names another consumer, the
+   * result is an ID that every inbox reports as a duplicate.
    *
    * @param eventId the event's ID, which is the UUID in the record's header {@code eventId}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
@@ -117,10 +140,29 @@ public final class Inbox {
    */
   public UUID idFor(UUID eventId, Map<String, String> headers) {
     requireNonNull(eventId, "eventId");
-    String replay = headers.get("outboxReplayId");
-    return replay != null && consumer.equals(headers.get("outboxReplayFor"))
-        ? MessageIds.of("replay " + replay, eventId.toString())
-        : eventId;
+    String target = headers.get(HeaderNames.REPLAY_FOR);
+    if (target != null && !target.equals(consumer)) {
+      return InboxEntry.FOR_ANOTHER;
+    }
+    String replay = headers.get(HeaderNames.REPLAY_ID);
+    return target == null || replay == null
+        ? eventId
+        : MessageIds.of("replay " + replay, eventId.toString());
+  }
+
+  /**
+   * Like {@link #idFor(UUID, Map)}, but returns different IDs for records that share an event ID
+   * and differ in their key or event type, as those do that Kafka Streams derives from one event.
+   * The inbox does not recognize an event that it has recorded under the other method's ID.
+   *
+   * @param key the record's key, or null if it has none
+   * @param headers the record's headers; only {@code eventType} and those of a replay are read
+   */
+  public UUID idFor(UUID eventId, byte @Nullable [] key, Map<String, String> headers) {
+    UUID id = idFor(eventId, headers);
+    return id.equals(InboxEntry.FOR_ANOTHER)
+        ? id
+        : RecordIds.ofKeyAndType(id, key, headers.get(HeaderNames.EVENT_TYPE));
   }
 
   private static IllegalArgumentException badName(String consumer, String problem) {
@@ -154,7 +196,7 @@ public final class Inbox {
     requireNonNull(connection, "connection");
     String what = "record " + describe(messageId);
     CallerTransaction.require(connection, what);
-    return recorder(connection).insert(connection, messageId, what);
+    return insertIds(connection, List.of(messageId), what).get(0);
   }
 
   /**
@@ -180,7 +222,7 @@ public final class Inbox {
     List<UUID> ids = List.copyOf(messageIds);
     String what = "record " + describe(ids);
     CallerTransaction.require(connection, what);
-    return recorder(connection).insertAll(connection, ids, what);
+    return insertIds(connection, ids, what);
   }
 
   /**
@@ -230,7 +272,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          InboxOutcome outcome = recorder(connection).insert(connection, messageId, what);
+          InboxOutcome outcome = insertIds(connection, List.of(messageId), what).get(0);
           if (outcome == InboxOutcome.FIRST_TIME) {
             HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, messageId));
           }
@@ -262,7 +304,7 @@ public final class Inbox {
         connection,
         what,
         () -> {
-          List<InboxOutcome> outcomes = recorder(connection).insertAll(connection, ids, what);
+          List<InboxOutcome> outcomes = insertIds(connection, ids, what);
           List<UUID> fresh = firstTimes(ids, outcomes);
           if (!fresh.isEmpty()) {
             HandlerScope.<X>handle(connection, what, guarded -> handler.handle(guarded, fresh));
@@ -312,12 +354,73 @@ public final class Inbox {
     return Transactions.repeated(dataSource, connection -> apply(connection, messageId, handler));
   }
 
+  /**
+   * Like {@link #apply(DataSource, UUID, InboxHandler)}, but identifies a Kafka record as {@code
+   * InboxConsumer} does. Records that share an event ID are duplicates only if they have the same
+   * key and event type. A replay for this consumer is applied once more, and can drop the events
+   * that the handler writes. It needs the objects that the inbox migrations create.
+   *
+   * @param eventId the UUID in the record's header {@code eventId}, which the handler gets too
+   * @param key the record's key, or null if it has none
+   * @param headers the record's headers; only {@code eventType} and those of a replay are read
+   */
+  public <X extends Exception> InboxOutcome apply(
+      DataSource dataSource,
+      UUID eventId,
+      byte @Nullable [] key,
+      Map<String, String> headers,
+      InboxHandler<X> handler)
+      throws SQLException, X {
+    requireNonNull(dataSource, "dataSource");
+    requireNonNull(handler, "handler");
+    UUID id = idFor(eventId, headers);
+    if (id.equals(InboxEntry.FOR_ANOTHER)) {
+      return InboxOutcome.DUPLICATE;
+    }
+    String type = headers.get(HeaderNames.EVENT_TYPE);
+    List<InboxEntry> entries =
+        Stream.of(id, eventId).distinct().map(each -> InboxEntry.of(each, key, type)).toList();
+    InboxRecords.Handler<X> ifNew =
+        (guarded, recorded) -> {
+          if (recorded.get(0).isNew()) {
+            boolean drops =
+                !recorded.get(entries.size() - 1).isNew()
+                    && ReplayCopies.asksToDrop(consumer, headers);
+            handle(guarded, eventId, drops, handler);
+          }
+        };
+    List<Recorded> recorded =
+        Transactions.repeated(
+            dataSource, connection -> new InboxRecords(this).apply(connection, entries, ifNew));
+    return recorded.get(0).isNew() ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE;
+  }
+
+  private <X extends Exception> void handle(
+      Connection guarded, UUID eventId, boolean dropsFollowUps, InboxHandler<X> handler)
+      throws SQLException, X {
+    if (!dropsFollowUps) {
+      handler.handle(guarded, eventId);
+      return;
+    }
+    FollowUps.startDropping();
+    try {
+      handler.handle(guarded, eventId);
+    } finally {
+      System.getLogger(Inbox.class.getName())
+          .log(
+              Level.INFO,
+              "Dropped {0} follow-up events of the replayed {1}",
+              FollowUps.stopDropping(),
+              describe(eventId));
+    }
+  }
+
   private String describe(UUID messageId) {
     requireNonNull(messageId, "messageId");
     return "message [" + messageId + "] for consumer [" + consumer + "]";
   }
 
-  private String describe(List<UUID> ids) {
+  String describe(List<?> ids) {
     return ids.size() + " messages for consumer [" + consumer + "]";
   }
 }

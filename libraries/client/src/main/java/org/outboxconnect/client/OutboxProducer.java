@@ -24,6 +24,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.FollowUps;
 import org.outboxconnect.client.internal.ProducerPlugins;
 import org.outboxconnect.client.internal.tracing.AgentSend;
 
@@ -112,9 +113,11 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     long timestamp = record.timestamp() == null ? System.currentTimeMillis() : record.timestamp();
     Exception error = null;
     try {
-      transaction.append(
-          ProducedEvent.of(
-              record, key, value, timestamp, transaction, ownIds.keptId(record, transaction)));
+      if (!FollowUps.drop(1)) {
+        transaction.append(
+            ProducedEvent.of(
+                record, key, value, timestamp, transaction, ownIds.keptId(record, transaction)));
+      }
     } catch (SQLException | RuntimeException e) {
       preventCommit(e);
       error = failure(e);

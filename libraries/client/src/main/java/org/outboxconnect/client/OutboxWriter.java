@@ -11,6 +11,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.FollowUps;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.client.internal.event.TopicPattern;
@@ -184,7 +185,7 @@ public final class OutboxWriter {
     // thread changes the list.
     List<OutboxEvent> batch =
         Arrays.asList(requireNonNull(events, "events").toArray(new OutboxEvent[0]));
-    if (!batch.isEmpty() && diversion.test(connection, batch)) {
+    if (!batch.isEmpty() && (FollowUps.drop(batch.size()) || diversion.test(connection, batch))) {
       return;
     }
     CallerTransaction.require(connection, describeAppend(batch.size()));

@@ -1,16 +1,21 @@
 package org.outboxconnect.client;
 
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.PostgresBackend;
 import org.outboxconnect.client.internal.jdbc.Call;
@@ -39,6 +44,12 @@ final class PostgresInboxRecorder implements InboxRecorder {
           "SELECT %s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), "
               + PostgresBackend.DURABLE_COMMIT);
 
+  private static final InboxChecks.Sql CLAIM_SQL =
+      InboxChecks.Sql.of(
+          "SELECT %s, refused FROM inbox_claim(?::text, ?::uuid[], ?::uuid[], ?::int8[], ?::int8[]) AS refused");
+
+  private static final String READ = "SELECT * FROM inbox_hashes('inbox', ?::text, ?::uuid[])";
+
   private final String consumer;
   private final InboxSchema schema;
   private final InboxChecks checks;
@@ -49,8 +60,23 @@ final class PostgresInboxRecorder implements InboxRecorder {
     this.checks = new InboxChecks(schema);
   }
 
+  /** A single ID without hashes needs only the table, which is all that the one-table inbox has. */
   @Override
-  public InboxOutcome insert(Connection connection, UUID messageId, String what)
+  public Set<UUID> insert(Connection connection, List<InboxEntry> entries, String what)
+      throws SQLException {
+    if (entries.stream().anyMatch(entry -> entry.ownId() != null)) {
+      return claim(connection, entries, what);
+    } else if (entries.size() == 1) {
+      return insertOne(connection, entries.get(0).id(), what);
+    }
+    try {
+      return call(connection, LIST_SQL, what, ids(connection, entries, InboxEntry::id));
+    } catch (SQLException e) {
+      throw explained(e, what, "function inbox_record or table inbox", ONE_TABLE);
+    }
+  }
+
+  private Set<UUID> insertOne(Connection connection, UUID messageId, String what)
       throws SQLException {
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(SQL))) {
       statement.setString(1, consumer);
@@ -58,12 +84,12 @@ final class PostgresInboxRecorder implements InboxRecorder {
       try (ResultSet row = statement.executeQuery()) {
         if (row.next()) {
           checks.verify(connection, row, what);
-          return InboxOutcome.FIRST_TIME;
+          return Set.of();
         }
       }
       checks.check(connection, what);
       forceFlushAtCommit(connection, messageId);
-      return InboxOutcome.DUPLICATE;
+      return Set.of(messageId);
     } catch (SQLException e) {
       throw explained(e, what, "table inbox", "");
     }
@@ -80,9 +106,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
    * duplicate writes none. So this method inserts a dummy row and rolls the insert back, which
    * writes WAL and needs no further privilege.
    *
-   * <p>{@link #insertAll} does not need this method, because it calls the SQL function {@code
-   * inbox_record}. The plain insert in that function fails on a duplicate, and the failed insert
-   * writes WAL too.
+   * <p>The SQL functions do not need this method. Their plain insert fails on a duplicate, and the
+   * failed insert writes WAL too.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
@@ -99,40 +124,80 @@ final class PostgresInboxRecorder implements InboxRecorder {
     Backend.of(connection).requireDurableCommit();
   }
 
-  @Override
-  public List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
+  private Set<UUID> claim(Connection connection, List<InboxEntry> entries, String what)
       throws SQLException {
-    if (ids.isEmpty()) {
-      return List.of();
+    try {
+      return call(
+          connection,
+          CLAIM_SQL,
+          what,
+          ids(connection, entries, InboxEntry::id),
+          ids(connection, entries, InboxEntry::ownId),
+          hashes(connection, entries, InboxEntry.Hashes::key),
+          hashes(connection, entries, InboxEntry.Hashes::type));
+    } catch (SQLException e) {
+      throw explained(e, what, "function inbox_claim or table inbox", "");
     }
-    // The IDs are mostly sorted already. Use a set that keeps their order, so that the function
-    // inbox_record can sort them cheaply.
-    Set<UUID> fresh = new LinkedHashSet<>(ids);
-    try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
+  }
+
+  private static Array ids(
+      Connection connection, List<InboxEntry> entries, Function<InboxEntry, @Nullable UUID> id)
+      throws SQLException {
+    return connection.createArrayOf("uuid", entries.stream().map(id).toArray());
+  }
+
+  private static Array hashes(
+      Connection connection,
+      List<InboxEntry> entries,
+      Function<InboxEntry.Hashes, @Nullable Long> hash)
+      throws SQLException {
+    return connection.createArrayOf(
+        "int8", entries.stream().map(InboxEntry::hashes).map(hash).toArray(Long[]::new));
+  }
+
+  /** Calls a function that records messages, and returns the IDs that it has not inserted. */
+  private Set<UUID> call(Connection connection, InboxChecks.Sql sql, String what, Array... arrays)
+      throws SQLException {
+    try (PreparedStatement statement = schema.prepare(connection, checks.choose(sql))) {
       statement.setString(1, consumer);
-      statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
+      for (int i = 0; i < arrays.length; i++) {
+        statement.setArray(i + 2, arrays[i]);
+      }
       try (ResultSet row = statement.executeQuery()) {
         row.next();
-        Object[] duplicates = (Object[]) row.getArray(3).getArray();
-        if (duplicates.length == 0) {
+        Set<UUID> refused = new HashSet<>();
+        for (Object id : (Object[]) row.getArray(3).getArray()) {
+          refused.add((UUID) id);
+        }
+        if (refused.isEmpty()) {
           checks.verify(connection, row, what);
         } else {
           // A defect of the table could make a new message look like a duplicate.
           checks.check(connection, what);
         }
-        for (Object duplicate : duplicates) {
-          fresh.remove((UUID) duplicate);
+        return refused;
+      }
+    }
+  }
+
+  @Override
+  public Map<UUID, InboxEntry.Hashes> read(Connection connection, List<UUID> ids, String what)
+      throws SQLException {
+    Map<UUID, InboxEntry.Hashes> found = new HashMap<>();
+    try (PreparedStatement statement = schema.prepare(connection, READ)) {
+      statement.setString(1, consumer);
+      statement.setArray(2, connection.createArrayOf("uuid", ids.toArray()));
+      try (ResultSet row = statement.executeQuery()) {
+        while (row.next()) {
+          found.put(
+              row.getObject(1, UUID.class),
+              new InboxEntry.Hashes(row.getObject(2, Long.class), row.getObject(3, Long.class)));
         }
       }
     } catch (SQLException e) {
-      throw explained(e, what, "function inbox_record or table inbox", ONE_TABLE);
+      throw explained(e, what, "function inbox_hashes or table inbox", "");
     }
-    if (fresh.size() == ids.size()) {
-      return Collections.nCopies(ids.size(), InboxOutcome.FIRST_TIME);
-    }
-    return ids.stream()
-        .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
-        .toList();
+    return found;
   }
 
   @Override

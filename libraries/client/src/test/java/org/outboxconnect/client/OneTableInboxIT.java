@@ -69,7 +69,7 @@ class OneTableInboxIT {
   @Test
   void should_name_both_remedies_when_a_batch_method_needs_the_full_inbox() throws SQLException {
     try (Connection connection = database.begin()) {
-      assertThatThrownBy(() -> inbox.recordAll(connection, List.of(message)))
+      assertThatThrownBy(() -> inbox.recordAll(connection, List.of(message, UUID.randomUUID())))
           .isInstanceOf(MissingSchemaException.class)
           .hasMessageContainingAll("schema/migrations/inbox", "call record or apply");
     }

@@ -81,6 +81,7 @@ class IdempotentUpgradeIT {
     Database owner = new Database(Servers.postgres().dataSource("consumer"));
     owner.execute("CREATE TABLE effects (value text)");
     consume(Listeners.released(Release.LATEST), owner);
+    SchemaMigrator.migrate(owner.dataSource(), SchemaScripts.INBOX, "public"); // an upgrade step
     owner.execute(
         "CREATE ROLE service LOGIN PASSWORD '%s'".formatted(Database.PASSWORD),
         "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO service",

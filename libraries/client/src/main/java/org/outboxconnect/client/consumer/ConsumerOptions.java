@@ -11,7 +11,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.internal.FailureSettings;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.consumer.internal.RecordReader;
 import org.outboxconnect.client.consumer.internal.SafeListener;
@@ -19,6 +18,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.StoredPayloads;
 import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.ReusedIds;
 import org.outboxconnect.contract.internal.Backoff;
 
 /**
@@ -71,7 +71,8 @@ final class ConsumerOptions {
         schema == null ? Inbox.forConsumer(inbox) : Inbox.forConsumer(inbox).inSchema(schema),
         schema == null ? InboxSchema.SEARCH_PATH : InboxSchema.named(schema),
         new RecordReader(idSources, identifyBy, idFunction, Inbox.forConsumer(inbox)),
-        new IdOwners(),
+        new ReusedIds(
+            "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean"),
         payloads,
         clients,
         topics,

@@ -19,8 +19,8 @@ public enum DeadLetterReason {
   WAITS,
 
   /**
-   * The record has the event ID of a record with another key or event type. A redrive applies it
-   * once, under an identity that includes its key and type.
+   * The record has the event ID of a record with another key or event type. Only releases up to
+   * 0.10.0 have written such dead letters. A redrive applies each once.
    */
   REUSED_ID
 }

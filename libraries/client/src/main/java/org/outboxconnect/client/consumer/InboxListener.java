@@ -46,6 +46,12 @@ public interface InboxListener {
    */
   default void unhandled(RecordPosition position, @Nullable String eventType) {}
 
+  /**
+   * A committed transaction has dropped the events that it wrote, because it applied a replay with
+   * {@code --follow-ups drop}.
+   */
+  default void followUpsDropped(int events) {}
+
   /** The group has assigned partitions to this instance. */
   default void partitionsAssigned(int partitions) {}
 

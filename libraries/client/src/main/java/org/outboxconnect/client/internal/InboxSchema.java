@@ -63,7 +63,7 @@ public final class InboxSchema {
                 OBJECT
                     .matcher(plain)
                     .replaceAll(prefix)
-                    .replace("inbox_record(", "inbox_record_local("));
+                    .replaceAll("inbox_(record|claim)\\(", "inbox_$1_local("));
   }
 
   /** Returns the table {@code inbox} of this schema, for a database other than PostgreSQL. */

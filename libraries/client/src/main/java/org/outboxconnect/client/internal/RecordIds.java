@@ -138,7 +138,7 @@ public final class RecordIds {
         MessageIds.of("reused " + id, type == null ? keyText : keyText + " " + type));
   }
 
-  /** Derives the ID that {@code @Idempotent} records once it has found that an ID is reused. */
+  /** Derives the ID that {@code @Idempotent} of 0.10.0 recorded when it found an ID reused. */
   public static UUID reuseMarkOf(UUID id) {
     return ofKeyAndType(id, null, "reused");
   }

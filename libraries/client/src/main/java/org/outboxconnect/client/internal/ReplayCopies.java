@@ -2,12 +2,13 @@ package org.outboxconnect.client.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.HashMap;
+import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.HeaderNames;
 
-/** Recognizes the records that a replay from Kafka has copied within their partition. */
+/** Reads what the headers of a replay's copy mean for a consumer. */
 public final class ReplayCopies {
 
   private ReplayCopies() {}
@@ -17,26 +18,35 @@ public final class ReplayCopies {
     return topic + " " + partition + " ";
   }
 
+  /** Returns the replay headers of a record; empty unless it is a copy for one consumer. */
+  public static Map<String, String> headersOf(ConsumerRecord<?, ?> record) {
+    if (record.headers().lastHeader(HeaderNames.REPLAY_FOR) == null) {
+      return Map.of();
+    }
+    Map<String, String> replay = new HashMap<>();
+    for (String name : HeaderNames.REPLAY) {
+      Header header = record.headers().lastHeader(name);
+      if (header != null && header.value() != null) {
+        replay.put(name, new String(header.value(), UTF_8));
+      }
+    }
+    return replay;
+  }
+
   /**
-   * Whether a record is a copy for another consumer. This consumer has passed the original, so it
-   * skips the copy, even if it has discarded the event or pruned its ID. That does not hold for a
-   * replayed row or a forwarded record, which can be an event's first arrival.
+   * Whether a record is a copy for another consumer. This consumer skips it, even if it has never
+   * applied the event, has discarded it, or has pruned its ID.
    */
-  public static boolean isForAnother(String consumer, ConsumerRecord<?, ?> record) {
-    return isForAnother(consumer, record, record.topic(), record.partition());
+  public static boolean isForAnother(String consumer, Map<String, String> headers) {
+    String target = headers.get(HeaderNames.REPLAY_FOR);
+    return target != null && !target.equals(consumer);
   }
 
-  /** The same for a record that has come from this topic and partition through a retry topic. */
-  public static boolean isForAnother(
-      String consumer, ConsumerRecord<?, ?> record, String topic, int partition) {
-    Header target = record.headers().lastHeader(HeaderNames.REPLAY_FOR);
-    return target != null
-        && !textOf(target).equals(consumer)
-        && textOf(record.headers().lastHeader(HeaderNames.REPLAY_SOURCE))
-            .startsWith(sourcePrefix(topic, partition));
-  }
-
-  private static String textOf(@Nullable Header header) {
-    return header == null || header.value() == null ? "" : new String(header.value(), UTF_8);
+  /**
+   * Whether a copy asks this consumer to drop its {@link FollowUps} if it has applied the event.
+   */
+  public static boolean asksToDrop(String consumer, Map<String, String> headers) {
+    return consumer.equals(headers.get(HeaderNames.REPLAY_FOR))
+        && "drop".equals(headers.get(HeaderNames.REPLAY_FOLLOW_UPS));
   }
 }

@@ -2,23 +2,26 @@ package org.outboxconnect.client.consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.client.consumer.Scene.header;
 
 import java.net.ConnectException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.consumer.internal.processing.transaction.DataSourceRunner;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.Wait;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Records that have one event ID, but different keys or event types. */
@@ -40,23 +43,13 @@ class ReusedIdIT {
 
   @ParameterizedTest
   @EnumSource
-  void should_apply_each_key_once_after_a_redrive(Mode mode) throws Exception {
+  void should_apply_each_key_once_also_after_a_restart(Mode mode) throws Exception {
+    sendThreeKeys();
     sendThreeKeys();
     RunningConsumer running = scene.start(builder(mode));
-    scene.awaitCommitted(3);
-
-    assertThat(scene.effects()).hasSize(1);
-    assertThat(reasons()).containsExactly("reused_id", "reused_id");
-    assertThat(scene.deadLetters())
-        .extracting(letter -> header(letter, "inbox.dead.reason"))
-        .containsExactly("reused_id", "reused_id");
-    assertThat(scene.attempts()).isEmpty();
-
-    assertThat(DeadLetters.redrive(builder(mode))).isEqualTo(new RedriveResult(2, 0, 0, 0));
-    sendThreeKeys();
     scene.awaitCommitted(6);
     running.close();
-    scene.resetOffset(1); // the new process sees the record that has the inbox row last
+    scene.resetOffset(1); // the new process sees the record that has the ID's row last
     scene.start(builder(mode));
     scene.awaitCommitted(6);
 
@@ -65,57 +58,50 @@ class ReusedIdIT {
   }
 
   @Test
-  void should_keep_a_noticed_reuse_behind_a_waiting_key_across_a_restart() throws Exception {
-    send(UUID.randomUUID(), "z", "Happened", "z");
-    sendThreeKeys();
-    RunningConsumer first = scene.start(waitingForZ());
-    scene.awaitParked(2);
-    first.close();
+  void should_apply_each_record_once_with_two_instances() {
+    try (Scene two = new Scene(stack, 2)) {
+      Set<String> instances = ConcurrentHashMap.newKeySet();
+      for (String instance : List.of("first", "second")) {
+        two.start(
+            two.builder()
+                .handler((connection, message) -> two.effect(connection, message))
+                .listener(
+                    new InboxListener() {
+                      @Override
+                      public void partitionsAssigned(int partitions) {
+                        if (partitions == 1) {
+                          instances.add(instance);
+                        }
+                      }
+                    }));
+      }
+      Wait.require("a partition for each", Scene.PATIENCE, () -> instances.size() == 2);
+      for (int event = 0; event < 50; event++) {
+        Map<String, String> headers = Map.of("eventId", UUID.randomUUID().toString());
+        two.send(0, "a" + event, "a" + event, headers);
+        two.send(1, "b" + event, "b" + event, headers);
+      }
+      two.awaitCommitted(100);
 
-    scene.start(builder(Mode.PARALLEL));
-    scene.awaitCommitted(4);
-    DeadLetters.redrive(builder(Mode.PARALLEL));
-
-    assertThat(scene.effects()).containsExactlyInAnyOrder("z", "a", "b", "c");
+      assertThat(two.effects()).hasSize(100).doesNotHaveDuplicates();
+    }
   }
 
   @Test
-  void should_not_dead_letter_a_reuse_before_an_earlier_record_that_a_restore_has_undone()
-      throws Exception {
-    UUID earlier = UUID.randomUUID();
-    send(UUID.randomUUID(), "z", "Happened", "z");
+  void should_notice_that_a_restore_has_undone_a_reuse_behind_a_waiting_key() throws Exception {
     send(id, "a", "Happened", "a");
-    send(earlier, "b", "Happened", "b1");
-    scene.start(waitingForZ());
-    scene.awaitEffects(2);
-    undo(earlier, "b1");
-
-    send(id, "b", "Happened", "b2");
-    scene.awaitParked(1);
-
-    assertThat(scene.effectsOf("b")).containsExactly("b1");
-  }
-
-  @Test
-  void should_notice_that_a_restore_has_undone_a_redriven_record_behind_a_waiting_key()
-      throws Exception {
-    send(id, "a", "Happened", "a");
-    send(id, "b", "Happened", "b1");
-    RunningConsumer first = scene.start(failingForA(builder(Mode.RECORD)));
-    scene.awaitCommitted(2);
-    first.close();
-    assertThat(DeadLetters.redrive(failingForA(builder(Mode.PARALLEL))).applied()).isEqualTo(1);
     send(UUID.randomUUID(), "z", "Happened", "z");
-    send(id, "b", "Happened", "b1");
-    send(UUID.randomUUID(), "b", "Happened", "b2");
     scene.start(waitingForZ());
+    scene.awaitEffects(1);
+    send(id, "b", "Happened", "b1");
     scene.awaitEffects(2);
     undo(RecordIds.ofKeyAndType(id, "b".getBytes(UTF_8), "Happened"), "b1");
 
-    isZDown = false;
-    scene.awaitCommitted(5);
+    send(id, "b", "Happened", "duplicate of b1");
+    send(UUID.randomUUID(), "b", "Happened", "b2");
+    scene.awaitEffects(3);
 
-    assertThat(reasons()).containsExactly("failed", "reused_id", "waits");
+    assertThat(scene.effectsOf("b")).containsExactly("b1", "b2");
   }
 
   @Test
@@ -127,130 +113,56 @@ class ReusedIdIT {
     scene.start(scene.builder());
     scene.awaitCommitted(4);
 
-    assertThat(reasons()).containsExactly("reused_id");
-    DeadLetters.redrive(scene.builder());
     assertThat(scene.effects()).containsExactly("first", "other type");
   }
 
   @Test
-  void should_name_the_reuse_of_a_record_that_also_waits_behind_its_key() throws Exception {
-    UUID second = UUID.randomUUID();
-    send(id, "a", "Happened", "a1");
-    send(id, "b", "Happened", "b1");
-    send(second, "a", "Happened", "a2");
-    send(second, "b", "Happened", "b2");
-    scene.start(builder(Mode.RECORD));
-    scene.awaitCommitted(4);
-    assertThat(reasons()).containsExactly("reused_id", "reused_id");
-
-    stack.execute(
-        "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = '%s'"
-            .formatted(scene.name()));
-    send(UUID.randomUUID(), "c", "Happened", "c1");
-    scene.awaitEffects(5);
-
-    assertThat(scene.effectsOf("b")).containsExactly("b1", "b2");
-  }
-
-  @Test
-  void should_keep_the_id_for_a_dead_letter_that_had_it_first() {
+  void should_keep_a_dead_letter_when_the_row_of_another_record_is_pruned() throws Exception {
     sendThreeKeys();
     scene.start(failingForA(builder(Mode.RECORD)));
     scene.awaitCommitted(3);
-    assertThat(reasons()).containsExactly("failed", "reused_id", "reused_id");
 
-    DeadLetters.redrive(scene.builder());
+    pruneOwnRows();
 
-    assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "c");
+    assertThat(reasons()).containsExactly("failed");
+    assertThat(DeadLetters.redrive(scene.builder()).applied()).isOne();
+    assertThat(scene.effects()).containsExactly("b", "c", "a");
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DEFAULT", "PARALLEL"})
-  void should_skip_a_redriven_record_while_a_dead_letter_has_its_id(Mode mode) {
+  @ValueSource(booleans = {false, true})
+  void should_prune_a_dead_letter_whose_duplicate_is_applied(boolean isReused) throws Exception {
+    send(isReused ? id : UUID.randomUUID(), "b", "Happened", "b");
     send(id, "a", "Happened", "a");
-    RunningConsumer first = scene.start(failingForA(builder(mode)));
-    scene.awaitCommitted(1);
-    send(id, "b", "Happened", "b");
+    RunningConsumer failing = scene.start(failingForA(builder(Mode.RECORD)));
     scene.awaitCommitted(2);
-    assertThat(DeadLetters.redrive(failingForA(builder(mode))).applied()).isEqualTo(1);
-    send(id, "b", "Happened", "b");
+    failing.close();
+    send(id, "a", "Happened", "a");
+    scene.start(scene.builder().keyPolicy(KeyPolicy.PASS));
     scene.awaitCommitted(3);
-    first.close();
-    send(id, "b", "Happened", "b");
-    send(UUID.randomUUID(), "b", "Happened", "b2");
-    send(id, "c", "Happened", "c");
-    scene.start(failingForA(builder(mode)));
-    scene.awaitCommitted(6);
+    assertThat(reasons()).containsExactly("failed");
 
-    assertThat(scene.effects()).containsExactly("b", "b2");
-    assertThat(reasons()).containsExactly("failed", "reused_id");
-    DeadLetters.redrive(scene.builder());
-    assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "b2", "c");
+    pruneOwnRows();
+
+    assertThat(reasons()).isEmpty();
+    assertThat(scene.effects()).containsExactly("b", "a");
+  }
+
+  private void pruneOwnRows() throws SQLException {
+    stack.execute("UPDATE inbox SET received_at = now() - interval '9 days'" + own());
+    assertThat(stack.query("SELECT inbox_prune('8 days', 10)")).containsExactly("2");
   }
 
   @Test
   void should_compare_only_the_records_of_one_tenant() throws Exception {
     send(id, "b", "Happened", "south");
-    RunningConsumer first = scene.start(withTenants());
-    scene.awaitCommitted(1);
-    first.close();
-    UUID second = UUID.randomUUID();
-    send(id, "c", "Happened", "north");
+    send(id, "b", "Happened", "north");
     send(id, "b", "Happened", "south");
-    send(second, "a", "Happened", "north");
-    send(second, "d", "Happened", "south");
-    send(id, "e", "Happened", "north");
-    send(second, "f", "Happened", "north");
+    send(id, "c", "Happened", "south");
     scene.start(withTenants());
-    scene.awaitCommitted(7);
+    scene.awaitCommitted(4);
 
     assertThat(scene.effects()).containsExactly("south", "north", "south");
-    assertThat(stack.query("SELECT message_key || ' ' || reason FROM inbox_parked" + own()))
-        .containsExactlyInAnyOrder("a failed", "e reused_id", "f reused_id");
-  }
-
-  @Test
-  void should_give_the_id_to_the_record_that_comes_first_after_a_restore() throws Exception {
-    send(id, "a", "Happened", "a");
-    scene.start(scene.builder().context(message -> () -> {}));
-    scene.awaitCommitted(1);
-    stack.execute(
-        "DELETE FROM effect WHERE scene = '%s'; DELETE FROM inbox%s"
-            .formatted(scene.name(), own()));
-    send(id, "b", "Happened", "b");
-    send(id, "a", "Happened", "a");
-    scene.awaitCommitted(3);
-
-    assertThat(reasons()).containsExactly("reused_id");
-    DeadLetters.redrive(scene.builder());
-    assertThat(scene.effects()).containsExactly("b", "a");
-  }
-
-  @Test
-  void should_redrive_after_a_reread_and_a_pruning_and_with_a_new_id_function() throws Exception {
-    sendThreeKeys();
-    RunningConsumer first = scene.start(scene.builder());
-    scene.awaitCommitted(3);
-    first.close();
-    scene.resetOffset(0);
-    RunningConsumer second = scene.start(scene.builder());
-    scene.awaitCommitted(3);
-    second.close();
-    stack.execute(
-        "UPDATE inbox SET received_at = now() - interval '9 days' WHERE message_id = '%s'"
-            .formatted(id));
-    assertThat(stack.query("SELECT inbox_prune('8 days', 10)")).containsExactly("1");
-    assertThat(stack.query("SELECT record_offset FROM inbox_parked" + own() + " ORDER BY 1"))
-        .containsExactly("1", "2");
-
-    InboxConsumer.Builder fixed =
-        scene.builder().idFunction(message -> message.id() + " " + message.key());
-    assertThat(DeadLetters.redrive(fixed).applied()).isEqualTo(2);
-    scene.resetOffset(1);
-    scene.start(fixed);
-    scene.awaitCommitted(3);
-
-    assertThat(scene.effects()).containsExactlyInAnyOrder("a", "b", "c");
   }
 
   @Test

@@ -101,6 +101,14 @@ public interface SqlDialect {
   }
 
   /**
+   * The clause with which a query reads the rows that have just made an insert fail, even if they
+   * are newer than the transaction's snapshot. It must not wait for other such queries.
+   */
+  default String forShare() {
+    return "";
+  }
+
+  /**
    * Returns the text with which a FROM clause or an UPDATE refers to a table. It is the table's
    * name, with an index hint if the planner needs one.
    *

@@ -33,6 +33,8 @@ import org.outboxconnect.client.consumer.RecordPosition;
  *       record
  *   <li>{@code outbox.inbox.dead.letters}, counter, tag {@code reason}: records that were
  *       dead-lettered
+ *   <li>{@code outbox.inbox.follow.ups.dropped}, counter: events that the consumer has not
+ *       published, because it wrote them for a replay with {@code --follow-ups drop}
  *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried because of
  *       a database problem
  *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed attempts to fetch a payload
@@ -57,6 +59,7 @@ public final class InboxMetrics implements InboxListener {
   private final Counter unhandled;
   private final Timer transactions;
   private final Counter attemptFailures;
+  private final Counter droppedFollowUps;
   private final MeterRegistry registry;
   private final Tags tags;
   private final Counter databaseTroubles;
@@ -89,6 +92,7 @@ public final class InboxMetrics implements InboxListener {
     for (DeadLetterReason reason : DeadLetterReason.values()) {
       var _ = deadLetters(reason);
     }
+    droppedFollowUps = registry.counter("outbox.inbox.follow.ups.dropped", tags);
     databaseTroubles = registry.counter("outbox.inbox.database.troubles", tags);
     payloadStoreFailures = registry.counter("outbox.inbox.payload.store.failures", tags);
     partitionsLost = registry.counter("outbox.inbox.partitions.lost", tags);
@@ -137,6 +141,11 @@ public final class InboxMetrics implements InboxListener {
   private Counter deadLetters(DeadLetterReason reason) {
     return registry.counter(
         "outbox.inbox.dead.letters", tags.and("reason", reason.name().toLowerCase(Locale.ROOT)));
+  }
+
+  @Override
+  public void followUpsDropped(int events) {
+    droppedFollowUps.increment(events);
   }
 
   @Override

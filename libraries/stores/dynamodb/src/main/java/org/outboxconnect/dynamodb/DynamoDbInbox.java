@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.dynamodb.internal.Attributes;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
@@ -60,6 +61,9 @@ public final class DynamoDbInbox {
    */
   public InboxOutcome apply(
       UUID id, TransactWriteItemsRequest request, Consumer<TransactWriteItemsRequest> send) {
+    if (InboxEntry.FOR_ANOTHER.equals(id)) {
+      return InboxOutcome.DUPLICATE;
+    }
     List<TransactWriteItem> actions = new ArrayList<>(request.transactItems());
     int own = actions.size();
     Map<String, AttributeValue> item =

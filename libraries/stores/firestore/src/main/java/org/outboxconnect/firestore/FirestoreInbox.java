@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
@@ -69,7 +70,8 @@ public final class FirestoreInbox {
   public <X extends Exception> InboxOutcome apply(
       Transaction transaction, UUID id, Handler<X> handler) throws X {
     DocumentReference entry = inbox.document(prefix + requireNonNull(id, "id"));
-    if (reads.of(transaction, List.of(entry)).get(0).exists()) {
+    if (id.equals(InboxEntry.FOR_ANOTHER)
+        || reads.of(transaction, List.of(entry)).get(0).exists()) {
       return InboxOutcome.DUPLICATE;
     }
     handler.run();

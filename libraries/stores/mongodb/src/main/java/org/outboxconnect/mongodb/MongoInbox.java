@@ -1,28 +1,15 @@
 package org.outboxconnect.mongodb;
 
-import static com.mongodb.client.model.Filters.eq;
-import static com.mongodb.client.model.Filters.in;
 import static java.util.Objects.requireNonNull;
 
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
-import com.mongodb.client.MongoCollection;
-import com.mongodb.client.model.UpdateOneModel;
-import com.mongodb.client.model.UpdateOptions;
-import com.mongodb.client.model.Updates;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Date;
 import java.util.List;
 import java.util.UUID;
-import org.bson.Document;
-import org.bson.conversions.Bson;
 import org.outboxconnect.client.InboxOutcome;
-import org.outboxconnect.document.internal.StoredForm;
-import org.outboxconnect.mongodb.internal.MongoInboxCollection;
-import org.outboxconnect.mongodb.internal.MongoStore;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.mongodb.internal.MongoInboxEntries;
 
 /**
  * Records which events a consumer has applied. Each event's ID is stored in the same MongoDB
@@ -30,20 +17,10 @@ import org.outboxconnect.mongodb.internal.MongoStore;
  */
 public final class MongoInbox {
 
-  private final MongoCollection<Document> inbox;
-  private final MongoInboxCollection definition;
-  private final String prefix;
-  private final Duration retention;
-  private final TransactionCheck check;
+  private final MongoInboxEntries entries;
 
-  private MongoInbox(MongoClient client, String database, String consumer, Duration retention) {
-    this.definition = new MongoInboxCollection(MongoStore.plain(client, database));
-    this.inbox = definition.database().getCollection(StoredForm.INBOX);
-    this.prefix = StoredForm.inboxPrefix(consumer, retention);
-    this.retention = retention;
-    this.check =
-        new TransactionCheck(
-            client, "the inbox of [%s]".formatted(database), definition::isComplete);
+  private MongoInbox(MongoInboxEntries entries) {
+    this.entries = entries;
   }
 
   /**
@@ -54,7 +31,7 @@ public final class MongoInbox {
    */
   public static MongoInbox of(
       MongoClient client, String database, String consumer, Duration retention) {
-    return new MongoInbox(client, database, consumer, retention);
+    return new MongoInbox(new MongoInboxEntries(client, database, consumer, retention));
   }
 
   /**
@@ -62,8 +39,7 @@ public final class MongoInbox {
    * does.
    */
   public void install() {
-    definition.requireOurs();
-    definition.create();
+    entries.install();
   }
 
   /**
@@ -82,30 +58,13 @@ public final class MongoInbox {
    * list, its later occurrences count as duplicates.
    */
   public List<InboxOutcome> recordAll(ClientSession session, List<UUID> ids) {
-    check.require(session);
-    Bson expiry =
-        Updates.setOnInsert(StoredForm.EXPIRES_AT, Date.from(Instant.now().plus(retention)));
-    // Use upserts, because an insert would abort the transaction on a duplicate.
-    List<UpdateOneModel<Document>> upserts =
-        ids.stream()
-            .map(id ->
-                new UpdateOneModel<Document>(
-                    eq(prefix + id), expiry, new UpdateOptions().upsert(true)))
-            .toList();
-    List<InboxOutcome> outcomes =
-        new ArrayList<>(Collections.nCopies(ids.size(), InboxOutcome.DUPLICATE));
-    if (!ids.isEmpty()) {
-      inbox
-          .bulkWrite(session, upserts)
-          .getUpserts()
-          .forEach(inserted -> outcomes.set(inserted.getIndex(), InboxOutcome.FIRST_TIME));
-    }
-    return outcomes;
+    return entries.record(session, ids.stream().map(InboxEntry::unique).toList()).stream()
+        .map(each -> each.isNew() ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
+        .toList();
   }
 
   /** Undoes {@link #record} in the session's transaction, so that a redelivery is applied. */
   public void remove(ClientSession session, List<UUID> ids) {
-    check.require(session);
-    inbox.deleteMany(session, in("_id", ids.stream().map(id -> prefix + id).toList()));
+    entries.remove(session, ids);
   }
 }

@@ -20,12 +20,14 @@ import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.internal.FollowUps;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.document.internal.Metadata;
 import org.outboxconnect.document.internal.Retention;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.mongodb.internal.MongoEvents;
 import org.outboxconnect.mongodb.internal.MongoStore;
+import org.outboxconnect.mongodb.internal.TransactionCheck;
 
 /**
  * Appends events inside the caller's MongoDB transaction. The events are published if, and only if,
@@ -125,6 +127,9 @@ public final class MongoOutbox {
    */
   public void appendAll(ClientSession session, List<OutboxEvent> batch) {
     check.require(session);
+    if (FollowUps.drop(batch.size())) {
+      return;
+    }
     List<Document> documents = new ArrayList<>();
     Date now = Date.from(Instant.now());
     StoredForm.byAggregate(rules.rows(batch, MAX_STORED_BYTES))

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +51,15 @@ import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.consumer.RedriveResult;
+import org.outboxconnect.client.internal.RecordIds;
+import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.sql.SqlMigrator;
+import org.outboxconnect.sql.internal.Expiry;
 import org.outboxconnect.sql.internal.Sql;
+import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.Finding;
@@ -483,8 +488,45 @@ abstract class AnySqlDatabaseIT {
   }
 
   @Test
+  void should_know_a_record_that_shares_an_id_and_keep_its_dead_letter() throws Exception {
+    UUID id = UUID.randomUUID();
+    assertThat(areNew(id, "a", "b", "a", "b")).containsExactly(true, true, false, false);
+    try (Connection connection = database.begin("")) {
+      Inbox.forConsumer(type).remove(connection, List.of(id));
+      connection.commit();
+    }
+    assertThat(areNew(id, "b", "c", "c")).containsExactly(false, true, false);
+
+    try (Connection connection = database.pool.getConnection()) {
+      Sql sql = StandardBackend.sql(connection);
+      for (String key : List.of("c", "d")) {
+        sql.update(
+            "INSERT INTO inbox_parked (consumer, topic, partition_number, record_offset, message_key, message_id, own_id, reason, attempts) VALUES (?, 't', 0, ?, ?, ?, ?, 'failed', 1)",
+            type,
+            (int) key.charAt(0),
+            key,
+            id,
+            RecordIds.ofKeyAndType(id, key.getBytes(StandardCharsets.UTF_8), null));
+      }
+      Expiry.prune(sql, Table.inbox(null), Instant.now().plusSeconds(3_600), 100);
+    }
+    assertThat(database.texts("SELECT message_key FROM inbox_parked")).containsExactly("d");
+  }
+
+  private List<Boolean> areNew(UUID id, String... keys) throws SQLException {
+    List<Boolean> areNew = new ArrayList<>();
+    for (String key : keys) {
+      byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+      areNew.add(
+          Inbox.forConsumer(type).apply(database.pool, id, bytes, Map.of(), (_, _) -> {})
+              == InboxOutcome.FIRST_TIME);
+    }
+    return areNew;
+  }
+
+  @Test
   @Tag("extended")
-  void should_redrive_a_reused_id_once_and_commit_slow_calls_early() throws Exception {
+  void should_apply_a_reused_id_and_commit_slow_calls_early() throws Exception {
     createTopics();
     String id = UUID.randomUUID().toString();
     Map<String, Object> settings =
@@ -520,15 +562,9 @@ abstract class AnySqlDatabaseIT {
             });
     running.set(builder.build());
     try (AutoCloseable consumer = start(running.get())) {
-      awaitSettled(5, 1);
+      awaitSettled(6, 0);
     }
     assertThat(calls).startsWith(1, 1);
-    assertThat(database.admin.inbox().deadLetters(type, null).list(5))
-        .extracting(letter -> letter.reason())
-        .containsExactly("reused_id");
-
-    assertThat(DeadLetters.redrive(consumer()).applied()).isOne();
-
     assertThat(database.effects()).containsExactly("a", "b", "c", "d", "e", "f");
   }
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.document.internal.Items;
@@ -106,6 +107,8 @@ abstract class DocumentStoreIT<S extends TestStore> {
             Stream.of("a/b", "a/b", "A/b")
                 .map(consumer -> store.consume(consumer, id, received.event("a"))))
         .containsExactly(InboxOutcome.FIRST_TIME, InboxOutcome.DUPLICATE, InboxOutcome.FIRST_TIME);
+    UUID copy = Inbox.forConsumer("new").idFor(id, Map.of("outboxReplayFor", "a/b"));
+    assertThat(store.consume("new", copy, received.event("a"))).isEqualTo(InboxOutcome.DUPLICATE);
     assertThat(store.outbox().status().waiting()).isEqualTo(2);
   }
 

@@ -10,17 +10,20 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.bson.Document;
+import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.dynamodb.DynamoDbInbox;
@@ -57,8 +60,14 @@ final class GuideSamples {
   }
 
   // sample: event-id
-  static UUID eventId(ConsumerRecord<?, ?> record) {
-    return UUID.fromString(new String(record.headers().lastHeader("eventId").value(), UTF_8));
+  static UUID messageId(ConsumerRecord<String, ?> record) {
+    Map<String, String> headers = new HashMap<>();
+    for (Header header : record.headers()) {
+      headers.put(header.key(), header.value() == null ? null : new String(header.value(), UTF_8));
+    }
+    byte[] key = record.key() == null ? null : record.key().getBytes(UTF_8);
+    return Inbox.forConsumer("shipping")
+        .idFor(UUID.fromString(headers.get("eventId")), key, headers);
   }
 
   // sample: end
@@ -109,7 +118,7 @@ final class GuideSamples {
         record -> {
           try (ClientSession session = client.startSession()) {
             session.withTransaction(() -> {
-              if (inbox.record(session, eventId(record)) == InboxOutcome.FIRST_TIME) {
+              if (inbox.record(session, messageId(record)) == InboxOutcome.FIRST_TIME) {
                 shipments.insertOne(session, new Document("order", record.key()));
               }
               return null;
@@ -137,7 +146,7 @@ final class GuideSamples {
         record -> {
           var request =
               TransactWriteItemsRequest.builder().transactItems(shipment.apply(record.key()));
-          inbox.apply(eventId(record), request.build(), client::transactWriteItems);
+          inbox.apply(messageId(record), request.build(), client::transactWriteItems);
         };
     // sample: end
     return listener;
@@ -164,7 +173,7 @@ final class GuideSamples {
         record -> {
           DocumentReference shipment = firestore.collection("shipments").document();
           Map<String, Object> fields = Map.of("order", record.key());
-          UUID id = eventId(record);
+          UUID id = messageId(record);
           ApiExceptions.callAndTranslateApiException(
               firestore.runTransaction(tx -> inbox.apply(tx, id, () -> tx.set(shipment, fields))));
         };

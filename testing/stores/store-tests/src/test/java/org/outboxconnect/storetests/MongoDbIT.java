@@ -28,8 +28,10 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
+import org.outboxconnect.mongodb.internal.MongoInboxEntries;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
@@ -285,6 +287,29 @@ class MongoDbIT extends DocumentStoreIT<MongoTestStore> {
     assertThat(store.outbox().status().waiting()).isEqualTo(2);
     assertThat(store.consume("shipping", applied, received.event("b")))
         .isEqualTo(InboxOutcome.DUPLICATE);
+  }
+
+  @Test
+  void should_tell_records_apart_that_share_an_event_id() {
+    store.install();
+    UUID id = UUID.randomUUID();
+    assertThat(areNew(id, "a", "b", "a")).containsExactly(true, true, false);
+    assertThat(areNew(id, "c", "b", "a")).containsExactly(true, false, false);
+
+    store.database.getCollection("inbox").deleteOne(new Document("_id", "shipping:" + id));
+
+    assertThat(areNew(id, "b", "d", "c")).containsExactly(false, true, false);
+  }
+
+  private List<Boolean> areNew(UUID id, String... keys) {
+    var inbox =
+        new MongoInboxEntries(
+            MongoTestStore.CLIENT, store.name, "shipping", TestStore.INBOX_RETENTION);
+    var entries = Stream.of(keys).map(key -> InboxEntry.ofKeyText(id, key, "Placed")).toList();
+    try (var session = MongoTestStore.CLIENT.startSession()) {
+      return session.withTransaction(
+          () -> inbox.record(session, entries).stream().map(each -> each.isNew()).toList());
+    }
   }
 
   /** The bucket of "a" is 3, and that of "b" 57. */

@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer.internal;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.DeadLetterReason;
+import org.outboxconnect.client.internal.InboxEntry;
 
 /**
  * A record for the dead-letter topic.
@@ -22,26 +23,14 @@ public record DeadLetter(
         : new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
   }
 
-  /** Explains why a record that reuses an event ID fails. */
-  public static final String REUSED_ID_PROBLEM =
-      "a record with another key or event type has the same event ID";
-
   /** Creates the dead letter of a record whose ID or payload cannot be read. */
   public static DeadLetter unreadable(Received record, String problem) {
     return new DeadLetter(record, DeadLetterReason.UNREADABLE, problem, 0);
   }
 
-  /**
-   * Creates the dead letter of a record that reuses an event ID. Its row must not have that ID,
-   * because pruning deletes the dead letters whose ID is in the inbox.
-   */
-  public static DeadLetter reusedId(Received.WithMessage record) {
-    return new DeadLetter(
-        record.identifiedByKeyAndType(),
-        DeadLetterReason.REUSED_ID,
-        REUSED_ID_PROBLEM
-            + ". [Hint: redrive it, and give such records their own IDs with idFunction(…), in Spring Boot an IdFunction bean]",
-        0);
+  /** What the inbox would store for the record; null if the record is unreadable. */
+  public @Nullable InboxEntry entry() {
+    return record instanceof Received.WithMessage readable ? readable.entry() : null;
   }
 
   /** The value of header {@code inbox.dead.reason} and column {@code inbox_parked.reason}. */

@@ -1,11 +1,14 @@
 package org.outboxconnect.client.consumer.internal;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.RecordIds;
 
 /**
@@ -52,16 +55,6 @@ public sealed interface Received {
     return null;
   }
 
-  /** Where the ID that the inbox records comes from. */
-  enum IdKind {
-    /** The record's event ID or position, which no record of another key or type should have. */
-    OF_EVENT,
-    /** The application's ID function, which alone decides which records are the same. */
-    CHOSEN,
-    /** A reused event ID together with the record's key and event type. */
-    WITH_KEY_AND_TYPE
-  }
-
   /**
    * A record that a handler can process.
    *
@@ -70,9 +63,10 @@ public sealed interface Received {
    * duplicate if the record had the event's own ID. The record therefore gets a new ID, which is
    * derived from the event's ID and the replay's ID.
    *
-   * @param inboxId the ID that the inbox records. It is normally the event's ID, but the consumer's
+   * @param entry what the inbox records. Its ID is normally the event's, but the consumer's
    *     settings can select another way to identify a message. If the record was replayed for this
    *     consumer, it is the derived ID
+   * @param original the entry of the record that a replay for this consumer repeats; otherwise null
    * @param truncatedId the truncated ID that a release up to 0.7.0 may have stored in the inbox for
    *     this record; null for most records. An ID header can look like a UUID, but have groups of
    *     digits with unusual lengths. Releases up to 0.7.0 parsed such a header as a UUID, and
@@ -81,29 +75,51 @@ public sealed interface Received {
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,
       InboxMessage message,
-      UUID inboxId,
+      InboxEntry entry,
+      @Nullable InboxEntry original,
       @Nullable UUID formerMessageId,
-      @Nullable UUID truncatedId,
-      IdKind idKind)
+      @Nullable UUID truncatedId)
       implements Received {
 
-    /**
-     * Returns this record with the identity that it has as a dead letter with a reused ID. If the
-     * application has set an ID function since then, the record keeps that function's ID.
-     */
-    public WithMessage identifiedByKeyAndType() {
-      UUID former = withKeyAndType(formerMessageId == null ? inboxId : formerMessageId);
-      return switch (idKind) {
-        case OF_EVENT ->
-            new WithMessage(
-                raw, message, withKeyAndType(inboxId), former, null, IdKind.WITH_KEY_AND_TYPE);
-        case CHOSEN -> new WithMessage(raw, message, inboxId, former, truncatedId, idKind);
-        case WITH_KEY_AND_TYPE -> this;
-      };
+    /** The ID of the record's row in the inbox, as far as it is known. */
+    public UUID inboxId() {
+      return entry.rowId();
     }
 
-    private UUID withKeyAndType(UUID id) {
-      return RecordIds.ofKeyAndType(id, raw.key(), message.eventType());
+    /** Returns this record with the entry under which the inbox has it. */
+    public WithMessage storedAs(InboxEntry stored) {
+      return new WithMessage(raw, message, stored, original, formerMessageId, truncatedId);
+    }
+
+    /**
+     * Returns the entries to record for this record, its own first. Recording the {@link #original}
+     * shows whether the consumer has applied the event, and makes it a duplicate if it arrives
+     * after its replay. With another identity than the event ID, that ID is recorded too, by which
+     * {@code outboxctl find} knows the event.
+     */
+    public List<InboxEntry> entries() {
+      List<InboxEntry> entries = new ArrayList<>(1);
+      entries.add(entry);
+      if (original != null) {
+        entries.add(original);
+      }
+      if (entry.kind() != InboxEntry.Kind.REUSED
+          && !entries.get(entries.size() - 1).id().equals(message.id())) {
+        entries.add(InboxEntry.unique(message.id()));
+      }
+      return entries;
+    }
+
+    /**
+     * Returns this record with the identity that it has as a stored dead letter with the reason
+     * {@code reused_id}. If the application has set an ID function since then, the record keeps
+     * that function's ID.
+     */
+    public WithMessage identifiedByKeyAndType() {
+      UUID usual = formerMessageId == null ? entry.id() : formerMessageId;
+      UUID former = RecordIds.ofKeyAndType(usual, raw.key(), message.eventType());
+      UUID truncated = entry.kind() == InboxEntry.Kind.UNIQUE ? truncatedId : null;
+      return new WithMessage(raw, message, entry.reused(), original, former, truncated);
     }
 
     @Override

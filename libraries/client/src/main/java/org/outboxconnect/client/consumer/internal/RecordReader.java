@@ -18,6 +18,7 @@ import org.outboxconnect.client.consumer.IdFunction;
 import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
@@ -76,19 +77,34 @@ public final class RecordReader {
           (hasHeader ? "header id is not a UUID" : "header id is missing") + NO_ID_HINT);
     }
     UUID id = chosen == null ? identity(raw, message) : RecordIds.ofKey(raw.topic(), chosen);
-    Received.IdKind kind = chosen == null ? Received.IdKind.OF_EVENT : Received.IdKind.CHOSEN;
-    UUID inboxId = inbox.idFor(id, message.headers());
-    UUID usual = eventId == null ? null : inbox.idFor(eventId, message.headers());
+    UUID inboxId = idFor(id, message);
+    InboxEntry entry = entryOf(inboxId, chosen, raw, message);
+    InboxEntry original = inboxId.equals(id) ? null : entryOf(id, chosen, raw, message);
+    UUID usual = eventId == null ? null : idFor(eventId, message);
     boolean wasUnreadable =
         !Arrays.equals(raw.key(), message.key() == null ? null : message.key().getBytes(UTF_8))
             || (!message.isText() && !message.isTombstone());
     UUID truncated = truncatedIdentity(raw, eventId, chosen);
     if (truncated != null) {
-      UUID former = inbox.idFor(truncated, message.headers());
-      return new Received.WithMessage(raw, message, inboxId, former, former, kind);
+      UUID former = idFor(truncated, message);
+      return new Received.WithMessage(raw, message, entry, original, former, former);
     }
     return new Received.WithMessage(
-        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null, kind);
+        raw, message, entry, original, inboxId.equals(usual) && wasUnreadable ? null : usual, null);
+  }
+
+  /** A copy for another consumer is skipped, but keeps its ID, which a dead letter may have. */
+  private UUID idFor(UUID id, InboxMessage message) {
+    UUID replayed = inbox.idFor(id, message.headers());
+    return replayed.equals(InboxEntry.FOR_ANOTHER) ? id : replayed;
+  }
+
+  /** An ID that the application has chosen alone decides which records are the same. */
+  private static InboxEntry entryOf(
+      UUID id, @Nullable String chosen, ConsumerRecord<byte[], byte[]> raw, InboxMessage message) {
+    return chosen == null
+        ? InboxEntry.of(id, raw.key(), message.eventType())
+        : InboxEntry.unique(id);
   }
 
   /**

@@ -13,6 +13,7 @@ import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.TransactionPer;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.internal.InboxSchema;
+import org.outboxconnect.client.internal.ReusedIds;
 import org.outboxconnect.contract.internal.Backoff;
 
 /**
@@ -29,7 +30,7 @@ public record Settings(
     Inbox inbox,
     InboxSchema schema,
     RecordReader reader,
-    IdOwners owners,
+    ReusedIds contents,
     StoredPayloads payloads,
     KafkaSettings kafka,
     List<String> topics,

@@ -78,10 +78,10 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
         record.raw(),
         InboxMessage.ofRecord(
             message.id(), message.position(), message.keyBytes(), fetch(reference), headers),
-        record.inboxId(),
+        record.entry(),
+        record.original(),
         record.formerMessageId(),
-        record.truncatedId(),
-        record.idKind());
+        record.truncatedId());
   }
 
   private static @Nullable String referenceIn(InboxMessage message) {

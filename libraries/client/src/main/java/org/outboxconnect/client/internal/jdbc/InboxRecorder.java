@@ -2,25 +2,49 @@ package org.outboxconnect.client.internal.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
-import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable;
 
-/** Writes the inbox rows of one consumer. Thread-safe. */
+/**
+ * Writes the inbox rows of one consumer in an SQL database. The argument {@code what} describes the
+ * messages for an error message. Thread-safe.
+ */
 public interface InboxRecorder {
 
-  /**
-   * Inserts the IDs that are new, and returns an outcome for each ID, in the order of the IDs. The
-   * argument {@code what} describes the messages for use in an error message.
-   */
-  List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
+  /** See {@link InboxTable#insert}. */
+  Set<UUID> insert(Connection connection, List<InboxEntry> entries, String what)
+      throws SQLException;
+
+  /** See {@link InboxTable#read}. */
+  Map<UUID, InboxEntry.Hashes> read(Connection connection, List<UUID> ids, String what)
       throws SQLException;
 
   /** Deletes the consumer's rows with these IDs. */
   void deleteAll(Connection connection, List<UUID> ids) throws SQLException;
 
-  /** Inserts one ID, if it is new. */
-  default InboxOutcome insert(Connection connection, UUID id, String what) throws SQLException {
-    return insertAll(connection, List.of(id), what).get(0);
+  /** Returns the consumer's rows in this connection's transaction. */
+  default InboxTable<SQLException> on(Connection connection, String what) {
+    return new InboxTable<>() {
+      @Override
+      public Set<UUID> insert(List<InboxEntry> entries) throws SQLException {
+        return InboxRecorder.this.insert(connection, entries, what);
+      }
+
+      @Override
+      public Map<UUID, InboxEntry.Hashes> read(List<UUID> ids) throws SQLException {
+        return InboxRecorder.this.read(connection, ids, what);
+      }
+
+      @Override
+      public SQLException conflict(String problem) {
+        return new SQLTransactionRollbackException(
+            "Cannot %s: %s. [Hint: retry the whole transaction]".formatted(what, problem), "40001");
+      }
+    };
   }
 }

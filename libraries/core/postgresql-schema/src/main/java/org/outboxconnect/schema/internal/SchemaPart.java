@@ -46,7 +46,7 @@ public enum SchemaPart {
    * outboxctl install} also work on older versions.
    */
   public int oldestSupported() {
-    return this == OUTBOX ? Installations.OLDEST_OUTBOX : 10;
+    return this == OUTBOX ? Installations.OLDEST_OUTBOX : 12;
   }
 
   /**

@@ -232,6 +232,13 @@ record Definition(
         .formatted(table.with(suffix).name(), table, indexes.get(suffix));
   }
 
+  /** Returns the statement that adds a nullable column, unless the table has it. */
+  static List<String> addIfMissing(Sql sql, Table table, String column) throws SQLException {
+    return succeeds(sql, "SELECT %s FROM %s".formatted(name(column), table))
+        ? List.of()
+        : List.of("ALTER TABLE %s ADD %s".formatted(table, column));
+  }
+
   /** Whether the table, columns and index that a query names exist. It reads no row. */
   static boolean succeeds(Sql sql, String query) throws SQLException {
     try {

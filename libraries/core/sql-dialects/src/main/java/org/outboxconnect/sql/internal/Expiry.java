@@ -94,14 +94,7 @@ public final class Expiry {
     for (Map.Entry<String, List<String>> expired : byConsumer.entrySet()) {
       for (List<String> ids : Sql.chunks(expired.getValue(), Sql.MAX_LIST)) {
         String chosen = " WHERE consumer = ? AND message_id IN (%s)".formatted(Sql.marks(ids));
-        Table parked = inbox.with("parked");
-        // Run the DELETE only if a query finds dead letters. The DELETE can have to wait for a
-        // consumer's open transaction, whereas the query does not.
-        if (sql.number("SELECT count(*) FROM " + parked + chosen, expired.getKey(), ids)
-                .orElseThrow()
-            > 0) {
-          sql.update("DELETE FROM " + parked + chosen, expired.getKey(), ids);
-        }
+        unpark(sql, inbox, expired.getKey(), ids);
         deleted +=
             sql.update(
                 sql.deleteByKey(inbox) + chosen + " AND received_at + 0 < ?",
@@ -111,5 +104,32 @@ public final class Expiry {
       }
     }
     return deleted;
+  }
+
+  /**
+   * Deletes the dead letters of the records that have these rows. A row with hashes may be that of
+   * another record with the same event ID, so only the row of the own ID counts for such a record.
+   */
+  private static void unpark(Sql sql, Table inbox, String consumer, List<String> ids)
+      throws SQLException {
+    Table parked = inbox.with("parked");
+    String having = " WHERE consumer = ? AND (message_id IN (%1$s) OR own_id IN (%1$s))";
+    // Run the DELETE only if a query finds dead letters. The DELETE can have to wait for a
+    // consumer's open transaction, whereas the query does not.
+    String count = "SELECT count(*) FROM " + parked + having.formatted(Sql.marks(ids));
+    if (sql.number(count, consumer, ids, ids).orElseThrow() == 0) {
+      return;
+    }
+    List<String> plain =
+        sql.query(
+            "SELECT message_id FROM %s WHERE consumer = ? AND message_id IN (%s) AND key_hash IS NULL"
+                .formatted(inbox, Sql.marks(ids)),
+            row -> row.getString(1),
+            consumer,
+            ids);
+    if (!plain.isEmpty()) {
+      sql.update(
+          "DELETE FROM " + parked + having.formatted(Sql.marks(plain)), consumer, plain, plain);
+    }
   }
 }

@@ -23,7 +23,7 @@ import org.outboxconnect.storeadmin.Finding;
 public record Installation(Table table, boolean isInbox) {
 
   public static final int OUTBOX_VERSION = 3;
-  public static final int INBOX_VERSION = 1;
+  public static final int INBOX_VERSION = 2;
 
   private enum Found {
     NOTHING,
@@ -56,7 +56,7 @@ public record Installation(Table table, boolean isInbox) {
    */
   private List<List<Definition>> steps(Sql sql) {
     return isInbox
-        ? List.of(Definition.inbox(table, sql.dialect()))
+        ? List.of(Definition.inbox(table, sql.dialect()), List.of())
         : Definition.outbox(table, sql.dialect());
   }
 
@@ -150,6 +150,8 @@ public record Installation(Table table, boolean isInbox) {
       }
       if (!isInbox && version == 3) {
         statements.addAll(new Lanes(table).missing(sql));
+      } else if (isInbox && version == 2) {
+        statements.addAll(missingHashColumns(sql));
       }
       if (installed > 0 && version > installed) {
         statements.add(
@@ -162,6 +164,16 @@ public record Installation(Table table, boolean isInbox) {
           "INSERT INTO %s (table_name, kind, version) VALUES ('%s', '%s', %s)"
               .formatted(versions.table(), table.name(), kind(), latest()));
     }
+    return statements;
+  }
+
+  /** Adds the columns with which an inbox tells records apart that share an event ID. */
+  private List<String> missingHashColumns(Sql sql) throws SQLException {
+    List<String> statements = new ArrayList<>();
+    statements.addAll(Definition.addIfMissing(sql, table, "key_hash BIGINT"));
+    statements.addAll(Definition.addIfMissing(sql, table, "type_hash BIGINT"));
+    statements.addAll(
+        Definition.addIfMissing(sql, table.with("parked"), "own_id " + sql.dialect().textType(36)));
     return statements;
   }
 

@@ -73,10 +73,7 @@ public record Lanes(Table outbox) {
       return statements;
     }
     for (String column : List.of("held INTEGER", "lane " + laneType.get())) {
-      if (!Definition.succeeds(
-          sql, "SELECT %s FROM %s".formatted(Definition.name(column), outbox))) {
-        statements.add("ALTER TABLE %s ADD %s".formatted(outbox, column));
-      }
+      statements.addAll(Definition.addIfMissing(sql, outbox, column));
     }
     statements.add(
         "CREATE INDEX %s ON %s (lane, position)".formatted(outbox.with("lane").name(), outbox));

@@ -92,6 +92,11 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   @Override
+  public String forShare() {
+    return "LOCK IN SHARE MODE";
+  }
+
+  @Override
   public String limit(long rows) {
     return "LIMIT " + rows;
   }

@@ -5,6 +5,7 @@ import static org.outboxconnect.contract.internal.SuggestedCommand.outboxctl;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
@@ -183,6 +184,12 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
       }
       return false;
     }
+  }
+
+  /** Reads a whole number that can be NULL. */
+  public static @Nullable Long nullable(ResultSet row, int column) throws SQLException {
+    long value = row.getLong(column);
+    return row.wasNull() ? null : value;
   }
 
   /** The database's time, in microseconds since 1970. */

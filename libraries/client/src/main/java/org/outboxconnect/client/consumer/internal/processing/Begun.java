@@ -50,10 +50,6 @@ public record Begun(
       throws SQLException {
     List<Progress> previous = tables.progress().begin(ranges, records);
     requireCheckpoints(settings, tables, batch, previous);
-    if (previous.stream().anyMatch(row -> row.anyParked() && isTakenOver(tables, batch, row))) {
-      // Read the IDs only when a partition is taken over, because the table has no index on them.
-      settings.owners().load(tables.parked().idOwners());
-    }
     ParkedRecords parked =
         !records.isEmpty() && previous.stream().anyMatch(Progress::anyParked)
             ? tables.parked().find(records, batch.ranges())
@@ -72,12 +68,6 @@ public record Begun(
       }
     }
     return begun;
-  }
-
-  /** Whether the batch has the partition's first records since another run has processed it. */
-  private static boolean isTakenOver(Tables tables, Batch batch, Progress row) {
-    Range polled = batch.ranges().get(row.partition());
-    return polled != null && polled.first() < polled.end() && !tables.parked().isOwnRun(row.run());
   }
 
   /**

@@ -117,7 +117,7 @@ public final class RecordProcessor {
             ? policy.decide(record, parked, RetryState.UNTRIED)
             : afterFailure(failed, earlier);
     Counting counting = first;
-    Throwable lastFailure = earlier == null || earlier.isReusedId() ? null : earlier.reason();
+    Throwable lastFailure = earlier == null ? null : earlier.reason();
     while (decision instanceof RetryPolicy.Apply apply) {
       if (apply.backoff().compareTo(MAX_SLEEP) > 0) {
         throw pauses.postpone(record, apply.backoff(), true);
@@ -128,7 +128,7 @@ public final class RecordProcessor {
         attempt(apply.record(), counting, parked, finish);
         return;
       } catch (HandlerFailure failure) {
-        lastFailure = failure.isReusedId() ? null : failure.reason();
+        lastFailure = failure.reason();
         decision = afterFailure(apply.record(), failure);
         counting = Counting.BEFORE_ATTEMPT;
       }
@@ -254,8 +254,7 @@ public final class RecordProcessor {
    * order, a crash would lose the dead letter.
    */
   private void deadLetter(
-      List<DeadLetter> rejected, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
-    List<DeadLetter> letters = rejected.stream().map(this::claimId).toList();
+      List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
     topic.send(letters, stop);
     database.execute(tables -> {
       tables.parked().insert(letters);
@@ -281,20 +280,5 @@ public final class RecordProcessor {
               settings.name(), position, message, letter.reason(), letter.attempts(), failure);
       settings.failures().deadLetters().call(callback -> callback.accept(notice));
     }
-  }
-
-  /**
-   * Makes a dead letter an owner of its ID, so that no record of another key or type takes that ID
-   * before the redrive. If another record already has the ID, the result has the reason for a
-   * reused ID instead, because a redrive would otherwise skip the dead letter as a duplicate.
-   */
-  private DeadLetter claimId(DeadLetter letter) {
-    if (letter.record() instanceof Received.WithMessage record
-        && settings.owners().claimForDeadLetter(record)
-        && transactions.reusesId(record)) {
-      settings.owners().releaseDeadLetter(record);
-      return DeadLetter.reusedId(record);
-    }
-    return letter;
   }
 }

@@ -26,7 +26,6 @@ import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailur
 import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Effects;
 import org.outboxconnect.client.consumer.internal.processing.transaction.HandlerTransactions;
-import org.outboxconnect.client.consumer.internal.processing.transaction.ReusedIdCheck;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Shared;
 import org.outboxconnect.client.consumer.internal.processing.transaction.Unhandled;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
@@ -144,16 +143,7 @@ public final class Redrive {
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
-    Outcome outcome;
-    try {
-      outcome = commit(record, accepted);
-    } catch (HandlerFailure failure) {
-      if (!failure.isReusedId()) {
-        throw failure;
-      }
-      // The record became a dead letter for another reason, and another record has its ID.
-      outcome = commit(record, List.of(readable.identifiedByKeyAndType()));
-    }
+    Outcome outcome = commit(record, accepted);
     if (settings.context() != null) {
       // Delete the row in a separate transaction, because the application's MessageContext may have
       // directed the handler's transaction to a tenant's database.
@@ -201,11 +191,7 @@ public final class Redrive {
 
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
-    List<Received.WithMessage> identified = new ArrayList<>();
-    for (Received.WithMessage record : accepted) {
-      identified.add(ReusedIdCheck.identify(settings, connection, record));
-    }
-    int count = transactions.apply(connection, identified, Effects.BeforeHandler.NOTHING).calls();
+    int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING).calls();
     // The handler may have turned synchronous_commit off. Make sure that the commit still waits
     // until the transaction is flushed to disk.
     Backend.of(connection).requireDurableCommit();

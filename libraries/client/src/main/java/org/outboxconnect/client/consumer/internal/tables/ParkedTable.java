@@ -17,7 +17,6 @@ import org.outboxconnect.client.consumer.DeadLetterReason;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
@@ -111,16 +110,6 @@ public abstract class ParkedTable {
     move(Collections.min(stale, Comparator.comparingLong(RecordPosition::offset)));
     return find(records, ranges);
   }
-
-  /** Whether this value from {@code inbox_progress} was written since the consumer's start. */
-  public boolean isOwnRun(@Nullable UUID run) {
-    return run != null && run.getMostSignificantBits() == rows.run();
-  }
-
-  /**
-   * Returns up to {@link IdOwners#CAPACITY} dead letters that need their event ID for a redrive.
-   */
-  public abstract List<IdOwners.StoredDeadLetter> idOwners() throws SQLException;
 
   /** Inserts a row for each dead letter that does not have one yet. */
   public abstract void insert(List<DeadLetter> letters) throws SQLException;

@@ -11,9 +11,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.contract.internal.MovedOffsets;
 
 /** {@link ParkedTable} on PostgreSQL. */
@@ -84,8 +84,8 @@ final class PostgresParkedTable extends ParkedTable {
   private static final String INSERT =
       """
       INSERT INTO inbox_parked (consumer, topic, partition, record_offset, message_key, message_id,
-        reason, error, attempts)
-      VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?) ON CONFLICT DO NOTHING\
+        reason, error, attempts, own_id, record_key_hash, record_type_hash)
+      VALUES (?, ?, ?, ?, ?, ?::uuid, ?, ?, ?, ?::uuid, ?::int8, ?::int8) ON CONFLICT DO NOTHING\
       """;
 
   private static final String WHERE_KEY =
@@ -142,12 +142,6 @@ final class PostgresParkedTable extends ParkedTable {
 
   private static final String COUNT = "SELECT count(*) FROM inbox_parked WHERE consumer = ?";
 
-  private static final String ID_OWNERS =
-      """
-      SELECT message_id, message_key FROM inbox_parked
-      WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' LIMIT ?\
-      """;
-
   private final PostgresSql sql;
 
   PostgresParkedTable(PostgresSql sql, ConsumerRows rows) {
@@ -177,28 +171,24 @@ final class PostgresParkedTable extends ParkedTable {
   }
 
   @Override
-  public List<IdOwners.StoredDeadLetter> idOwners() throws SQLException {
-    return sql.query(
-        ID_OWNERS,
-        row -> new IdOwners.StoredDeadLetter(row.getObject(1, UUID.class), row.getString(2)),
-        rows.consumer(),
-        IdOwners.CAPACITY);
-  }
-
-  @Override
   public void insert(List<DeadLetter> letters) throws SQLException {
     sql.batch(INSERT, letters, this::values);
   }
 
   private List<?> values(DeadLetter letter) {
     Received record = letter.record();
+    InboxEntry entry = letter.entry();
+    InboxEntry.Hashes hashes = entry == null ? InboxEntry.Hashes.NONE : entry.hashes();
     return Arrays.<@Nullable Object>asList(
         rows.key(record.position()),
         record.key(),
         record.messageId(),
         letter.reasonText(),
         letter.error(),
-        letter.attempts());
+        letter.attempts(),
+        entry == null ? null : entry.ownId(),
+        hashes.key(),
+        hashes.type());
   }
 
   @Override

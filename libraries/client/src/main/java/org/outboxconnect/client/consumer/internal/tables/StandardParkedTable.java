@@ -10,13 +10,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
-import org.outboxconnect.client.consumer.internal.IdOwners;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
@@ -127,20 +126,12 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   @Override
-  public List<IdOwners.StoredDeadLetter> idOwners() throws SQLException {
-    return sql.query(
-        "SELECT message_id, message_key FROM %s WHERE consumer = ? AND message_id IS NOT NULL AND reason <> 'reused_id' ORDER BY topic, partition_number, record_offset %s"
-            .formatted(table(), sql.dialect().limit(IdOwners.CAPACITY)),
-        row -> new IdOwners.StoredDeadLetter(UUID.fromString(row.getString(1)), row.getString(2)),
-        rows.consumer());
-  }
-
-  @Override
   public void insert(List<DeadLetter> letters) throws SQLException {
     for (DeadLetter letter : letters) {
       String key = letter.record().key();
+      InboxEntry entry = letter.entry();
       sql.insertIfAbsent(
-          "INSERT INTO %s (consumer, topic, partition_number, record_offset, message_key, key_hash, message_id, reason, error, attempts) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+          "INSERT INTO %s (consumer, topic, partition_number, record_offset, message_key, key_hash, message_id, reason, error, attempts, own_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
               .formatted(table()),
           rows.key(letter.record().position()),
           key,
@@ -148,7 +139,8 @@ final class StandardParkedTable extends ParkedTable {
           letter.record().messageId(),
           letter.reasonText(),
           letter.error(),
-          letter.attempts());
+          letter.attempts(),
+          entry == null ? null : entry.ownId());
     }
   }
 

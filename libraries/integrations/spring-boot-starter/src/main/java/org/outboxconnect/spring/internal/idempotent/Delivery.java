@@ -9,7 +9,9 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.client.internal.FollowUps;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -68,6 +70,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   private @Nullable IntConsumer recordLate;
   private @Nullable Runnable afterCallbacks;
 
+  /** Counts the dropped follow-up events of a replay; null unless they are being dropped. */
+  private @Nullable InboxListener droppedCounter;
+
   /**
    * The records that the container has passed to its listener.
    *
@@ -114,6 +119,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       throw e;
     } finally {
       CURRENT.set(outer);
+      if (!isInTransaction()) {
+        stopDropping();
+      }
       // Remove the inbox rows of unacknowledged records, if ManualAcks has postponed that until
       // after the transaction's callbacks. Do so even if the listener has thrown. The exception may
       // come from a callback that ran after the commit, in which case the rows have not been rolled
@@ -131,6 +139,22 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       if (!isInTransaction) {
         sendDeferred();
       }
+    }
+  }
+
+  /** Drops the events that the method and its transaction's callbacks write. */
+  void dropFollowUps(InboxListener counter) {
+    droppedCounter = counter;
+    FollowUps.startDropping();
+  }
+
+  private void stopDropping() {
+    if (droppedCounter != null) {
+      int dropped = FollowUps.stopDropping();
+      if (!hasRolledBack) {
+        droppedCounter.followUpsDropped(dropped);
+      }
+      droppedCounter = null;
     }
   }
 
@@ -240,6 +264,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   public synchronized void afterCompletion(int status) {
     isInTransaction = false;
     hasRolledBack = status == STATUS_ROLLED_BACK;
+    // What an error handler sends after a failure is not a follow-up.
+    if (status != STATUS_COMMITTED || current() != this) {
+      stopDropping();
+    }
     if (status != STATUS_COMMITTED) {
       recordLate = null;
       afterCallbacks = null;

@@ -144,9 +144,6 @@ final class GivenUpRecords implements RetryListener {
   }
 
   private static DeadLetterReason reasonOf(Exception failure) {
-    if (Causes.of(failure, ReusedEventIdException.class).findAny().isPresent()) {
-      return DeadLetterReason.REUSED_ID;
-    }
     return Causes.of(failure, DeserializationException.class).findAny().isPresent()
         ? DeadLetterReason.UNREADABLE
         : DeadLetterReason.FAILED;

@@ -298,10 +298,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
       ReusedIds reused =
           new ReusedIds(
               "set an id on @Idempotent that differs for each record; Kafka Streams copies eventId to the records that it derives, and so can a listener that requeues a record");
-      EventIdOwners owners = new EventIdOwners();
       Map<Method, InboxBinding> bindings = new HashMap<>();
-      methods.forEach(method ->
-          bindings.put(method.method, InboxBinding.of(method, group, owners, reused, context)));
+      methods.forEach(
+          method -> bindings.put(method.method, InboxBinding.of(method, group, reused, context)));
       return bindings;
     }
   }

@@ -4,14 +4,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.InboxOutcome;
-import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.outboxconnect.client.internal.ReplayCopies;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -62,7 +60,7 @@ final class InboxAdvice implements MethodInterceptor {
     boolean isBatch = delivery.container.isBatch();
     @Nullable Object[] arguments = call.getArguments();
     List<? extends ConsumerRecord<?, ?>> records = delivery.records;
-    List<List<UUID>> ids = new ArrayList<>(records.size());
+    List<InboxBinding.Identity> ids = new ArrayList<>(records.size());
     List<BooleanSupplier> wasAppliedEarlier = new ArrayList<>(records.size());
     for (ConsumerRecord<?, ?> record : records) {
       @Nullable Object[] own =
@@ -70,9 +68,16 @@ final class InboxAdvice implements MethodInterceptor {
       ids.add(binding.identify(record, delivery.container, own));
       wasAppliedEarlier.add(() -> binding.wasAppliedEarlier(record, delivery.container, own));
     }
-    int[] fresh = recordNew(binding, ids, wasAppliedEarlier);
+    List<StoredRecord> stored = StoredRecord.record(binding, records, ids);
+    int[] fresh = findNew(binding, records, stored, wasAppliedEarlier);
     delivery.given = select(records, fresh);
-    refuseReusedIds(delivery, binding, ids, fresh);
+    // ListenerAdapters gives each copy that asks to drop its follow-ups a call of its own.
+    if (fresh.length == 1
+        && stored.get(fresh[0]).isRepeated()
+        && ReplayCopies.asksToDrop(
+            binding.consumer(), ReplayCopies.headersOf(delivery.given.getFirst()))) {
+      delivery.dropFollowUps(binding.metrics());
+    }
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
@@ -101,66 +106,32 @@ final class InboxAdvice implements MethodInterceptor {
     if (delivery.isRejected()) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
     } else if (delivery.container.hasManualAcks()) {
-      binding.manualAcks().omitUnacknowledged(delivery, select(ids, fresh));
+      binding
+          .manualAcks()
+          .omitUnacknowledged(
+              delivery, select(stored, fresh).stream().map(StoredRecord::inserted).toList());
     }
     return result;
   }
 
-  /**
-   * Fails the first record that only looks like a duplicate, because it has the event ID of a
-   * record with another key or event type.
-   */
-  private static void refuseReusedIds(
-      Delivery delivery, InboxBinding binding, List<List<UUID>> ids, int[] fresh) {
-    EventIdOwners.Check check = binding.owners().new Check(binding.inbox(), binding.manager());
-    TransactionSynchronizationManager.registerSynchronization(check);
-    int index = 0;
-    for (ConsumerRecord<?, ?> record : delivery.records) {
-      if (ids.get(index).isEmpty()) {
-        index++;
-        continue;
-      }
-      // Take the last ID, which a mirror shares with its original topic.
-      UUID id = ids.get(index).get(ids.get(index).size() - 1);
-      if (binding.usesEventId(record)) {
-        if (Arrays.binarySearch(fresh, index) >= 0) {
-          check.claim(id, record);
-        } else if (check.isReuse(id, record)) {
-          ReusedEventIdException reuse = new ReusedEventIdException();
-          throw delivery.container.isBatch()
-              ? new BatchListenerFailedException("A record reuses an event ID", reuse, record)
-              : reuse;
-        }
-      }
-      binding.noteContent(id, record);
-      index++;
-    }
-  }
-
-  /**
-   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record is
-   * new if it has IDs, none of them was already in the inbox, and no earlier release has applied
-   * it.
-   *
-   * <p>A record can have two IDs if its topic is configured as a copy of another topic, such as one
-   * that MirrorMaker creates. There is one ID for each of the two topic names.
-   */
-  private static int[] recordNew(
-      InboxBinding binding, List<List<UUID>> ids, List<BooleanSupplier> wasAppliedEarlier) {
-    List<UUID> all = new ArrayList<>(ids.size());
-    ids.forEach(all::addAll);
-    List<InboxOutcome> outcomes = binding.inbox().record(all);
-    int[] fresh = new int[ids.size()];
+  /** Returns the indexes of the records that are new, and that no earlier release has applied. */
+  private static int[] findNew(
+      InboxBinding binding,
+      List<? extends ConsumerRecord<?, ?>> records,
+      List<StoredRecord> stored,
+      List<BooleanSupplier> wasAppliedEarlier) {
+    int[] fresh = new int[stored.size()];
     int count = 0;
-    int from = 0;
-    for (int index = 0; index < ids.size(); index++) {
-      int to = from + ids.get(index).size();
-      if (from < to
-          && !outcomes.subList(from, to).contains(InboxOutcome.DUPLICATE)
-          && !wasAppliedEarlier.get(index).getAsBoolean()) {
+    int index = 0;
+    for (ConsumerRecord<?, ?> record : records) {
+      StoredRecord each = stored.get(index);
+      if (!each.own().isEmpty()) {
+        binding.noteContent(each.own().getLast().entry().rowId(), record);
+      }
+      if (each.isNew() && !wasAppliedEarlier.get(index).getAsBoolean()) {
         fresh[count++] = index;
       }
-      from = to;
+      index++;
     }
     return Arrays.copyOf(fresh, count);
   }

@@ -1,11 +1,9 @@
 package org.outboxconnect.spring.internal.idempotent;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.internal.DuplicateRuns;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.ReplayCopies;
 import org.outboxconnect.client.internal.ReusedIds;
@@ -54,7 +53,6 @@ record InboxBinding(
     TransactionInbox inbox,
     InboxListener metrics,
     PlatformTransactionManager manager,
-    EventIdOwners owners,
     ReusedIds reused,
     DuplicateRuns duplicates,
     Map<String, String> mirroredTopics,
@@ -72,7 +70,6 @@ record InboxBinding(
   static InboxBinding of(
       IdempotentMethod method,
       @Nullable String group,
-      EventIdOwners owners,
       ReusedIds reused,
       ApplicationContext context) {
     String named =
@@ -91,7 +88,6 @@ record InboxBinding(
         inbox,
         context.getBean(ConsumerStates.class).metrics(consumer),
         (PlatformTransactionManager) method.manager(context),
-        owners,
         reused,
         new DuplicateRuns(consumer),
         properties.mirroredTopics(),
@@ -157,35 +153,55 @@ record InboxBinding(
   }
 
   /**
-   * Returns the IDs under which the inbox stores a record, one for each name that {@link #namesOf}
-   * returns for its topic. The record is a duplicate if the inbox already has any of these IDs. A
+   * The entries under which the inbox stores a record, one for each name that {@link #namesOf}
+   * returns for its topic. The record is a duplicate if the inbox already has any of them. A
    * replay's copy for another consumer has none, and counts as a duplicate too.
+   *
+   * @param originals the entries of the record that a replay for this consumer repeats
    */
-  List<UUID> identify(
+  record Identity(List<InboxEntry> own, List<InboxEntry> originals) {}
+
+  Identity identify(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
-    Origin origin = container.originOf(record);
-    if (ReplayCopies.isForAnother(consumer, record, origin.topic(), origin.partition())) {
-      return List.of();
+    Map<String, String> replay = ReplayCopies.headersOf(record);
+    if (ReplayCopies.isForAnother(consumer, replay)) {
+      return new Identity(List.of(), List.of());
     }
+    Origin origin = container.originOf(record);
     String key = method.idOf(arguments);
-    Map<String, String> replay = replayHeaders(record);
-    List<UUID> ids = new ArrayList<>(2);
+    List<InboxEntry> own = new ArrayList<>(1);
+    List<InboxEntry> originals = new ArrayList<>(0);
     for (String topic : namesOf(origin.topic())) {
-      UUID id = replays.idFor(idIn(topic, key, record, origin), replay);
-      if (!ids.contains(id)) {
-        ids.add(id);
+      UUID original = idIn(topic, key, record, origin);
+      InboxEntry entry = entryOf(replays.idFor(original, replay), record);
+      if (!own.contains(entry)) {
+        own.add(entry);
+        if (!entry.id().equals(original)) {
+          originals.add(entryOf(original, record));
+        }
       }
     }
-    return List.copyOf(ids);
+    return new Identity(own, originals);
   }
 
-  /** Whether the record's IDs come from its header {@code eventId}. */
-  boolean usesEventId(ConsumerRecord<?, ?> record) {
+  /** Only an ID from the header {@code eventId} can be shared with another record. */
+  private InboxEntry entryOf(UUID id, ConsumerRecord<?, ?> record) {
     Header header = record.headers().lastHeader(HeaderNames.EVENT_ID);
     return !hasBusinessKey()
-        && header != null
-        && header.value() != null
-        && header.value().length > 0;
+            && header != null
+            && header.value() != null
+            && header.value().length > 0
+        ? DeserializedKeys.entryOf(id, record)
+        : InboxEntry.unique(id);
+  }
+
+  /**
+   * Whether 0.10.0 has marked this ID as reused, and the ID's row as that of another record. That
+   * release failed such a record, which therefore still has to be applied.
+   */
+  boolean isMarkedAsReuse(UUID id, ConsumerRecord<?, ?> record) {
+    return inbox.contains(RecordIds.reuseMarkOf(id))
+        && !inbox.contains(DeserializedKeys.ownerMarkOf(id, record));
   }
 
   private boolean hasBusinessKey() {
@@ -220,22 +236,11 @@ record InboxBinding(
     boolean isRecorded =
         namesOf(container.originOf(record).topic()).stream()
             .map(topic -> requireNonNull(RecordIds.ofTruncatedEvent(topic, record.headers())))
-            .anyMatch(id -> inbox().contains(replays.idFor(id, replayHeaders(record))));
+            .anyMatch(id -> inbox().contains(replays.idFor(id, ReplayCopies.headersOf(record))));
     if (isRecorded) {
       TruncatedIds.warnOfSkip(record.topic() + "-" + record.partition() + "@" + record.offset());
     }
     return isRecorded;
-  }
-
-  private static Map<String, String> replayHeaders(ConsumerRecord<?, ?> record) {
-    Map<String, String> replay = new HashMap<>();
-    for (String name : HeaderNames.REPLAY) {
-      Header header = record.headers().lastHeader(name);
-      if (header != null && header.value() != null) {
-        replay.put(name, new String(header.value(), UTF_8));
-      }
-    }
-    return replay;
   }
 
   /**

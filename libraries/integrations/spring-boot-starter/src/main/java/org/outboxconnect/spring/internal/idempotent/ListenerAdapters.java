@@ -5,11 +5,13 @@ import static java.util.Objects.requireNonNullElseGet;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.RecordPosition;
+import org.outboxconnect.client.internal.ReplayCopies;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.outboxconnect.spring.internal.idempotent.Delivery.Poll;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
@@ -124,12 +126,46 @@ final class ListenerAdapters {
         List<ConsumerRecord<Object, Object>> records,
         @Nullable Acknowledgment acknowledgment,
         @Nullable Consumer<?, ?> consumer) {
-      Delivery delivery =
-          new Delivery(
-              container,
-              requireNonNullElseGet(UNFILTERED.get(), () -> new Poll(records)),
-              records,
-              acknowledgment);
+      Poll poll = requireNonNullElseGet(UNFILTERED.get(), () -> new Poll(records));
+      List<List<ConsumerRecord<Object, Object>>> parts = partsOf(records);
+      for (List<ConsumerRecord<Object, Object>> part : parts.subList(0, parts.size() - 1)) {
+        deliver(poll, part, acknowledgment == null ? null : new Implied(), consumer);
+      }
+      deliver(poll, parts.getLast(), acknowledgment, consumer);
+    }
+
+    /**
+     * Gives each replayed copy that may drop its follow-up events a part of its own, because
+     * nothing shows for which record of a batch an event is written.
+     */
+    private List<List<ConsumerRecord<Object, Object>>> partsOf(
+        List<ConsumerRecord<Object, Object>> records) {
+      if (records.stream().noneMatch(this::asksToDrop)) {
+        return List.of(records);
+      }
+      List<List<ConsumerRecord<Object, Object>>> parts = new ArrayList<>();
+      for (ConsumerRecord<Object, Object> record : records) {
+        if (parts.isEmpty() || asksToDrop(record) || asksToDrop(parts.getLast().getFirst())) {
+          parts.add(new ArrayList<>());
+        }
+        parts.getLast().add(record);
+      }
+      return parts;
+    }
+
+    private boolean asksToDrop(ConsumerRecord<?, ?> record) {
+      Map<String, String> replay = ReplayCopies.headersOf(record);
+      return !replay.isEmpty()
+          && container.bindings.values().stream()
+              .anyMatch(binding -> ReplayCopies.asksToDrop(binding.consumer(), replay));
+    }
+
+    private void deliver(
+        Poll poll,
+        List<ConsumerRecord<Object, Object>> records,
+        @Nullable Acknowledgment acknowledgment,
+        @Nullable Consumer<?, ?> consumer) {
+      Delivery delivery = new Delivery(container, poll, records, acknowledgment);
       try {
         delivery.run(() -> delegate.onMessage(records, delivery.acknowledgment(), consumer));
       } catch (ListenerExecutionFailedException e) {

@@ -10,7 +10,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
@@ -163,9 +164,9 @@ final class ManualAcks {
    * Removes the inbox rows of unacknowledged records, now or after the transaction's callbacks.
    * Call it inside the transaction, after the listener method has returned. The list {@code ids}
    * has one element for each record that the listener method was given. That element contains the
-   * record's message IDs in the inbox.
+   * record's entries in the inbox.
    */
-  void omitUnacknowledged(Delivery delivery, List<List<UUID>> ids) {
+  void omitUnacknowledged(Delivery delivery, List<List<InboxEntry>> ids) {
     int acknowledged = delivery.acknowledged();
     if (acknowledged >= ids.size() || obstacle().isPresent()) {
       return;
@@ -184,7 +185,7 @@ final class ManualAcks {
       } else {
         rollBack(ids, acknowledged);
       }
-    } else if (remove(List.of(UUID.randomUUID()))) {
+    } else if (remove(List.of(InboxEntry.unique(UUID.randomUUID())))) {
       // A callback may still acknowledge, so remove the rows only after the callbacks. The
       // condition above deletes a random ID as a test. That changes nothing, but proves that the
       // database role may delete rows, and that no SQL error has aborted the transaction.
@@ -200,7 +201,7 @@ final class ManualAcks {
    * transaction is marked for rollback. If it was given a batch and has acknowledged a part of it,
    * an exception reports the first unacknowledged record as the failed record.
    */
-  private static void rollBack(List<List<UUID>> ids, int acknowledged) {
+  private static void rollBack(List<List<InboxEntry>> ids, int acknowledged) {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
     } else if (acknowledged > 0) {
@@ -223,7 +224,7 @@ final class ManualAcks {
    * Removes the rows of the records that are still unacknowledged, in a new transaction. It runs
    * when the method's transaction has committed, and its callbacks have run.
    */
-  private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
+  private void removeAfterCallbacks(Delivery delivery, List<List<InboxEntry>> ids) {
     // The application can reject a record of a batch with Acknowledgment.nack(index, sleep). In the
     // listener method, that call rolls the transaction back. In a transaction callback, the call
     // comes too late for a rollback, so the records before the index stay applied. Count those
@@ -244,7 +245,7 @@ final class ManualAcks {
                   method,
                   delivery.given.stream().skip(acknowledged).map(Delivery::positionOf).toList(),
                   e.getClass().getName(),
-                  between(ids, acknowledged, ids.size())));
+                  rowsOf(between(ids, acknowledged, ids.size()))));
     }
   }
 
@@ -254,15 +255,15 @@ final class ManualAcks {
    * application clears the current tenant after the listener method's transaction. The transaction
    * that is meant to remove the rows then runs in another database.
    */
-  private void removeExisting(List<UUID> ids) {
-    if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
+  private void removeExisting(List<InboxEntry> ids) {
+    if (!ids.isEmpty() && inbox.record(ids).stream().allMatch(Recorded::isNew)) {
       throw new IncorrectUpdateSemanticsDataAccessException("The rows are in another database");
     }
     remove(ids);
   }
 
   private void recordIfAcknowledgedLater(
-      Delivery delivery, List<List<UUID>> ids, int acknowledged) {
+      Delivery delivery, List<List<InboxEntry>> ids, int acknowledged) {
     delivery.beforeLateAcknowledgment(count -> recordLate(between(ids, acknowledged, count)));
   }
 
@@ -282,9 +283,9 @@ final class ManualAcks {
    * throws, and the record fails. Only for a listener that is not strict, it also remembers the
    * denial. When the record is then retried, no removal is attempted, so it keeps its inbox row.
    */
-  private boolean remove(List<UUID> ids) {
+  private boolean remove(List<InboxEntry> ids) {
     try {
-      return inbox.remove(ids);
+      return inbox.remove(rowsOf(ids));
     } catch (DataAccessException e) {
       if (!isStrict && e.getCause() instanceof SQLException cause && JdbcInbox.isRefusal(cause)) {
         isDenied = true;
@@ -294,7 +295,11 @@ final class ManualAcks {
     }
   }
 
-  private static List<UUID> between(List<List<UUID>> ids, int from, int to) {
+  private static List<UUID> rowsOf(List<InboxEntry> entries) {
+    return entries.stream().flatMap(entry -> entry.rowIds().stream()).toList();
+  }
+
+  private static List<InboxEntry> between(List<List<InboxEntry>> ids, int from, int to) {
     return ids.stream().limit(to).skip(from).flatMap(List::stream).toList();
   }
 
@@ -305,7 +310,7 @@ final class ManualAcks {
    * the open transaction holds. A failure is only logged, because it must not prevent the
    * acknowledgment.
    */
-  private void recordLate(List<UUID> ids) {
+  private void recordLate(List<InboxEntry> ids) {
     try {
       if (!ids.isEmpty() && !TransactionSynchronizationManager.isActualTransactionActive()) {
         ownTransaction.executeWithoutResult(status -> inbox.record(ids));

@@ -195,18 +195,11 @@ final class RetryingErrorHandler implements CommonErrorHandler {
       pause(container, partition, backoffMillis(attempts));
       if (attempts % ATTEMPTS_PER_LOG_LINE == 1) {
         LOG.error(
-            logsMessages ? failure : new Redacted(failure, RetryingErrorHandler::describe),
+            logsMessages ? failure : new Redacted(failure, Failures::describe),
             "%s %s@%d has failed in group [%s], at attempt %d. It is retried until it succeeds, and the later records of its partition wait. [Hint: to move a record that keeps failing to a dead-letter topic, define a DefaultErrorHandler bean with a DeadLetterPublishingRecoverer; see docs/guides/spring-boot-consuming.md#failures-of-an-idempotent-listener]"
                 .formatted(subject, partition, offset, container.getGroupId(), attempts));
       }
     });
-  }
-
-  /** Describes an exception without its message, unless that is known to quote no record. */
-  private static String describe(Throwable failure) {
-    return failure instanceof ReusedEventIdException
-        ? failure.toString()
-        : Failures.describe(failure);
   }
 
   private int failedAttempts(TopicPartition partition, long offset) {

@@ -9,8 +9,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.client.Inbox;
-import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.InboxRecords;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
 import org.outboxconnect.client.internal.TruncatedIds;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -25,10 +27,10 @@ import org.springframework.transaction.IllegalTransactionStateException;
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override
-  public List<InboxOutcome> record(List<UUID> ids) {
+  public List<Recorded> record(List<InboxEntry> entries) {
     Tracked transaction =
         TransactionTracker.of(dataSource).orElseThrow(JdbcInbox::otherTransaction);
-    List<InboxOutcome> outcomes = new ArrayList<>(ids.size());
+    List<Recorded> outcomes = new ArrayList<>(entries.size());
     JdbcOutbox.Action insert =
         connection -> {
           JdbcOutbox.Action check = OutboxWriter::requireCommittable;
@@ -38,10 +40,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
           }
           JdbcOutbox.Action atCommit = check;
           transaction.checkAtCommit(() -> JdbcOutbox.onConnection(dataSource, atCommit));
-          outcomes.addAll(
-              ids.size() == 1
-                  ? List.of(inbox.record(connection, ids.get(0)))
-                  : inbox.recordAll(connection, ids));
+          outcomes.addAll(new InboxRecords(inbox).record(connection, entries));
         };
     transaction.runOwn(() -> JdbcOutbox.onConnection(dataSource, insert));
     return outcomes;
@@ -77,7 +76,8 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
    * every Kafka record. This method does not throw if the database is unavailable.
    */
   public void requireUsable() {
-    refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))
+    List<InboxEntry> trial = List.of(InboxEntry.of(UUID.randomUUID(), null, null));
+    refusalOf(connection -> new InboxRecords(inbox).record(connection, trial))
         .ifPresent(e -> {
           throw new IllegalStateException(
               "An @Idempotent method cannot write its inbox. " + e.getMessage(), e);

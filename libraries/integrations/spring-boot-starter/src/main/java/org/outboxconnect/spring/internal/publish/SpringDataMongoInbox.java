@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import org.outboxconnect.client.InboxOutcome;
-import org.outboxconnect.mongodb.MongoInbox;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
+import org.outboxconnect.mongodb.internal.MongoInboxEntries;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -25,13 +26,13 @@ import org.springframework.transaction.TransactionManager;
  */
 public final class SpringDataMongoInbox implements TransactionInbox {
   private final MongoDatabaseFactory databases;
-  private final Function<String, MongoInbox> create;
+  private final Function<String, MongoInboxEntries> create;
 
   /**
    * The inboxes by database name, because the {@link MongoDatabaseFactory} can choose a database
    * for each tenant.
    */
-  private final Map<String, MongoInbox> inboxes = new ConcurrentHashMap<>();
+  private final Map<String, MongoInboxEntries> inboxes = new ConcurrentHashMap<>();
 
   /** Creates the inbox of one consumer. Its entries expire after the time {@code retention}. */
   public SpringDataMongoInbox(
@@ -39,10 +40,10 @@ public final class SpringDataMongoInbox implements TransactionInbox {
     SpringInternals.MONGO_SESSION.verify();
     MongoClient client = beans.getBean(MongoClient.class);
     this.databases = requireNonNull(((MongoTransactionManager) manager).getDatabaseFactory());
-    this.create = database -> MongoInbox.of(client, database, consumer, retention);
+    this.create = database -> new MongoInboxEntries(client, database, consumer, retention);
   }
 
-  private MongoInbox current() {
+  private MongoInboxEntries current() {
     return inboxes.computeIfAbsent(databases.getMongoDatabase().getName(), create);
   }
 
@@ -52,10 +53,10 @@ public final class SpringDataMongoInbox implements TransactionInbox {
   }
 
   @Override
-  public List<InboxOutcome> record(List<UUID> ids) {
+  public List<Recorded> record(List<InboxEntry> entries) {
     var _ = TransactionTracker.of(databases).orElseThrow(JdbcInbox::otherTransaction);
     try {
-      return current().recordAll(SpringDataMongoOutbox.session(databases), ids);
+      return current().record(SpringDataMongoOutbox.session(databases), entries);
     } catch (MongoException e) {
       throw requireNonNullElse(
           databases.getExceptionTranslator().translateExceptionIfPossible(e), e);
@@ -64,7 +65,7 @@ public final class SpringDataMongoInbox implements TransactionInbox {
 
   @Override
   public boolean contains(UUID id) {
-    boolean isNew = record(List.of(id)).contains(InboxOutcome.FIRST_TIME);
+    boolean isNew = record(List.of(InboxEntry.unique(id))).getFirst().isNew();
     if (isNew) {
       remove(List.of(id));
     }

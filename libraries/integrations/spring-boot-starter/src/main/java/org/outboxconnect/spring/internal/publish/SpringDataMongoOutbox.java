@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.internal.FollowUps;
 import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.SpringInternals;
@@ -60,6 +61,9 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
 
   @Override
   public List<UUID> publishAll(Collection<?> events) {
+    if (FollowUps.drop(events.size())) {
+      return Events.ids(converter.of(events));
+    }
     if (isTooLate()) {
       List<OutboxEvent> late = converter.of(events);
       outside.admit(late);

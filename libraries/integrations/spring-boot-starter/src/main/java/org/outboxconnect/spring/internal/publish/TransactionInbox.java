@@ -2,14 +2,13 @@ package org.outboxconnect.spring.internal.publish;
 
 import java.util.List;
 import java.util.UUID;
-import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
 
 /** One consumer's inbox, written in Spring's current transaction. Thread-safe. */
 public interface TransactionInbox {
-  /**
-   * Records the message IDs in the inbox, and returns for each ID whether it is new or a duplicate.
-   */
-  List<InboxOutcome> record(List<UUID> ids);
+  /** Records the entries in the inbox, and returns for each whether it is new or a duplicate. */
+  List<Recorded> record(List<InboxEntry> entries);
 
   /** Whether the inbox has the ID. This method does not record the ID. */
   boolean contains(UUID id);

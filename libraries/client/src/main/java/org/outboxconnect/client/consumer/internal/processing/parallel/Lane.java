@@ -126,7 +126,7 @@ final class Lane {
     if (applied.accepted().isEmpty()) {
       return Outcome.FILTERED;
     }
-    // If a redrive has applied the record under another identity, its row has that identity.
+    // If another record has the same event ID, the row has this record's own ID.
     task.record().inboxId = applied.accepted().get(0).inboxId();
     return applied.calls() > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }
@@ -158,7 +158,7 @@ final class Lane {
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {
-      List<UUID> own = List.of(record.inboxId(), record.message().id());
+      List<UUID> own = record.entries().stream().flatMap(each -> each.rowIds().stream()).toList();
       rows.require(
           connection, predecessors.stream().filter(each -> own.contains(each.inboxId)).toList());
     }
@@ -170,29 +170,6 @@ final class Lane {
       stop.check();
       hasCalledHandler = true;
     }
-  }
-
-  /**
-   * Dead-letters a record with a reused ID before its turn. Only this process knows that the ID is
-   * reused, so the partition's next owner would skip the record as a duplicate.
-   *
-   * @throws Restored as {@link #runAhead} does. A redrive could otherwise apply the record before
-   *     an earlier one of its key
-   */
-  void deadLetterAhead(Task<Pending> task, HandlerFailure reusedId) {
-    List<Pending> own = task.predecessors().stream().filter(each -> !each.isOfTenant).toList();
-    rows.requireInContexts(task.predecessors().stream().filter(each -> each.isOfTenant).toList());
-    processor.process(
-        task.record().record,
-        reusedId,
-        Counting.ON_FAILURE,
-        findParked(task),
-        tables -> {
-          requireCheckpoint(tables, task);
-          rows.require(tables.connection(), own);
-          RecordTransactions.requireDurable(tables);
-        });
-    task.record().isDeadLetteredAhead = true;
   }
 
   private ParkedRecords findParked(Task<Pending> task) {
@@ -214,14 +191,9 @@ final class Lane {
     Pending pending = task.record();
     Received record = pending.record;
     ParkedRecords parked = findParked(task);
-    if (pending.isDeadLetteredAhead) {
-      // A redrive may have applied the record so long ago that the ID's owner is forgotten.
-      shared.settings().owners().noteReuse(pending.readable());
-    } else {
-      // If the record already is a dead letter, send it again. Its row in inbox_parked does not
-      // prove that the dead-letter topic has the record.
-      topic.send(parked.redelivered(), stop);
-    }
+    // If the record already is a dead letter, send it again. Its row in inbox_parked does not
+    // prove that the dead-letter topic has the record.
+    topic.send(parked.redelivered(), stop);
     HandlerFailure earlier = pending.failure;
     pending.failure = null;
     if (earlier != null

@@ -61,9 +61,6 @@ final class Pending {
   /** The ID of the record's inbox row, or null if the record has not run ahead. */
   @Nullable UUID inboxId;
 
-  /** Whether this process has made the record a dead letter before its turn. */
-  boolean isDeadLetteredAhead;
-
   Pending(Received record, RecordHistory history) {
     this.record = record;
     hasStoredAttempts = history.state().attempts() > 0;

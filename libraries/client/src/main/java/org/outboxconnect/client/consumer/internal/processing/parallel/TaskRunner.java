@@ -68,10 +68,6 @@ final class TaskRunner {
         scheduler.finished(task, outcome);
       };
     } catch (HandlerFailure failure) {
-      if (failure.isReusedId()) {
-        lane.deadLetterAhead(task, failure);
-        return () -> scheduler.failed(task, clock.getAsLong());
-      }
       return afterFailure(task, failure);
     }
   }

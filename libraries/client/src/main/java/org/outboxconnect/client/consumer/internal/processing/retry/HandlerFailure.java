@@ -26,8 +26,6 @@ public final class HandlerFailure extends Exception {
      * database is unusable.
      */
     BEFORE_HANDLER,
-    /** The handler was not called, because a record has the ID of another key or event type. */
-    REUSED_ID,
     /** The handler has thrown the exception. */
     HANDLER,
     /**
@@ -65,16 +63,6 @@ public final class HandlerFailure extends Exception {
     this.connectionBroken = SqlStates.isConnectionLost(cause);
   }
 
-  /** Creates the failure of a record whose ID belongs to another key or event type. */
-  public static HandlerFailure reusedId() {
-    return new HandlerFailure(new ReusedEventIdException(), Phase.REUSED_ID);
-  }
-
-  /** Names the failure in the log, which omits the messages of exceptions. */
-  private static final class ReusedEventIdException extends Exception {
-    private static final long serialVersionUID = 1L;
-  }
-
   private static boolean isValid(Connection connection) {
     try {
       return connection.isValid(VALIDATION_SECONDS);
@@ -97,22 +85,17 @@ public final class HandlerFailure extends Exception {
     return Failures.unreadable(this);
   }
 
-  /** Whether this failure was created by {@link #reusedId}. */
-  public boolean isReusedId() {
-    return phase == Phase.REUSED_ID;
-  }
-
   /** Whether the record must not be retried, whatever the application's failure policy says. */
   public boolean isPermanent() {
-    return isReusedId() || isPartlyCommitted() || unreadable().isPresent();
+    return isPartlyCommitted() || unreadable().isPresent();
   }
 
   /**
    * Whether the failure counts as an attempt of a record that was alone in its transaction. An
-   * unreadable payload and a reused ID do not.
+   * unreadable payload does not.
    */
   public boolean isAttempt() {
-    return !isReusedId() && unreadable().isEmpty();
+    return unreadable().isEmpty();
   }
 
   /** Whether the connection was lost, whatever the handler threw. */

@@ -48,7 +48,7 @@ public record RetryPolicy(String consumer, int maxAttempts, Backoff backoff) {
     }
     if (!(record instanceof Received.WithMessage readable)
         || (attempts == 0 && parked.blocks(record))) {
-      return ReplayCopies.isForAnother(consumer, record.raw())
+      return ReplayCopies.isForAnother(consumer, ReplayCopies.headersOf(record.raw()))
           ? new Skip()
           : new Reject(DeadLetter.untried(record));
     }
@@ -65,9 +65,6 @@ public record RetryPolicy(String consumer, int maxAttempts, Backoff backoff) {
    */
   public Decision afterFailure(
       Received.WithMessage record, HandlerFailure failure, FailureAction action, RetryState state) {
-    if (failure.isReusedId()) {
-      return new Reject(DeadLetter.reusedId(record));
-    }
     Optional<String> unreadable = failure.unreadable();
     return unreadable.isPresent()
         ? new Reject(DeadLetter.unreadable(record, unreadable.get()))

@@ -281,6 +281,8 @@ public final class BatchProcessor implements Processor {
         // Unless a stop has ended the transaction, processInParts continues with the rest.
         stop.check();
       }
+    } catch (Regroup.Mixed mixed) {
+      processSeparated(begun, remaining(begun, records));
     } catch (Regroup regroup) {
       // The caller retries the records in smaller groups, so they keep their in-flight marks.
       throw regroup;

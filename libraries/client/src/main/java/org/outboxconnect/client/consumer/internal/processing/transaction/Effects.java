@@ -4,13 +4,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
+import java.util.zip.CRC32C;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.client.EndedTransactionException;
-import org.outboxconnect.client.InboxBatchHandler;
+import org.outboxconnect.client.InboxRecords;
 import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -18,6 +18,10 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
 import org.outboxconnect.client.internal.ConsumedIds;
+import org.outboxconnect.client.internal.FollowUps;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxTable.Recorded;
+import org.outboxconnect.client.internal.ReplayCopies;
 import org.outboxconnect.client.internal.TruncatedIds;
 
 /** Records messages in the inbox and calls the handler for the new ones. */
@@ -43,22 +47,24 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
    * What {@link #apply} has done.
    *
    * @param calls how many records the handler was given
-   * @param finished how many records, from the first, are applied or duplicates. It is less than
-   *     their number if the {@link CallLimit} has ended the calls early
+   * @param finished the records that are applied or duplicates, each with the entry under which the
+   *     inbox has it. The last records are missing if the {@link CallLimit} has ended the calls
+   *     early
    */
-  public record Result(int calls, int finished, Duration handlerTime) {}
+  public record Result(int calls, List<Received.WithMessage> finished, Duration handlerTime) {}
 
   /**
    * Inserts the message IDs into the inbox and calls the handler for the new messages, both in the
    * open transaction. If the calls end early, the transaction keeps no ID of a remaining record.
    *
    * @throws Regroup.OutOfTime if the calls have ended early, and the transaction must roll back
+   * @throws Regroup.Mixed if the follow-up events of only some new records must be dropped
    */
   Result apply(
       Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
     if (records.isEmpty()) {
-      return new Result(0, 0, Duration.ZERO);
+      return new Result(0, List.of(), Duration.ZERO);
     }
     Run run = new Run(connection, records, beforeHandler);
     try {
@@ -74,8 +80,20 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
       throw e;
     } catch (Exception impossible) {
       throw new IllegalStateException(impossible);
-    } finally {
-      run.releaseUnappliedIds();
+    }
+  }
+
+  /**
+   * What the inbox has done with one record.
+   *
+   * @param record the record with the entry under which the inbox has it
+   * @param recorded the results for the record's {@link Received.WithMessage#entries}
+   */
+  private record Stored(Received.WithMessage record, List<Recorded> recorded) {
+
+    /** Whether the record is a replay of an event that the consumer has applied before. */
+    boolean isRepeated() {
+      return record.original() != null && !recorded.get(1).isNew();
     }
   }
 
@@ -84,13 +102,12 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
     private final Connection connection;
     private final List<Received.WithMessage> records;
     private final BeforeHandler beforeHandler;
-    private List<UUID> newIds = List.of();
-    private List<Received.WithMessage> fresh = List.of();
+    private final List<Stored> stored = new ArrayList<>();
+    private final List<Stored> fresh = new ArrayList<>();
     private CallLimit.Next next = CallLimit.Next.CALL;
     private Duration handlerTime = Duration.ZERO;
     private boolean hasBegunCalls;
     private int calls;
-    private int applied;
 
     Run(Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler) {
       this.connection = connection;
@@ -99,32 +116,61 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
     }
 
     Result apply() throws Exception {
-      List<UUID> ids = idsOf(records);
-      InboxBatchHandler<Exception> handling =
-          (guarded, inserted) -> {
-            newIds = inserted;
-            fresh =
-                notAppliedEarlier(
-                    connection, newIds.size() == ids.size() ? records : withIds(records, newIds));
-            ReusedIdCheck.run(settings, connection, records, fresh);
+      List<List<InboxEntry>> entries = records.stream().map(Received.WithMessage::entries).toList();
+      InboxRecords.Handler<Exception> handling =
+          (guarded, recorded) -> {
+            sort(entries, recorded);
             if (!fresh.isEmpty()) {
-              beforeHandler.run(fresh);
+              beforeHandler.run(recordsOf(fresh));
               stop.check();
+              decideOnFollowUps();
               call(guarded);
             }
           };
-      settings.inbox().applyAll(connection, ids, handling);
-      if (newIds.isEmpty()) {
-        ReusedIdCheck.run(settings, connection, records, List.of());
+      List<Recorded> recorded =
+          new InboxRecords(settings.inbox())
+              .apply(connection, entries.stream().flatMap(List::stream).toList(), handling);
+      if (stored.isEmpty()) {
+        sort(entries, recorded);
       }
       int finished = next == CallLimit.Next.CALL ? records.size() : endEarly();
-      applied = calls;
-      return new Result(calls, finished, handlerTime);
+      return new Result(calls, recordsOf(stored.subList(0, finished)), handlerTime);
+    }
+
+    /** Assigns the inbox's results to the records, and finds the new ones. */
+    private void sort(List<List<InboxEntry>> entries, List<Recorded> recorded) throws SQLException {
+      int from = 0;
+      for (int i = 0; i < records.size(); i++) {
+        List<Recorded> own = recorded.subList(from, from + entries.get(i).size());
+        from += own.size();
+        Stored each = new Stored(records.get(i).storedAs(own.get(0).entry()), own);
+        stored.add(each);
+        noteContent(each.record);
+        if (own.get(0).isNew() && !wasAppliedEarlier(connection, each.record)) {
+          fresh.add(each);
+        }
+      }
+    }
+
+    /** Drops the follow-ups of the whole transaction, because callbacks can write them too. */
+    private void decideOnFollowUps() {
+      int dropping = 0;
+      for (Stored each : fresh) {
+        if (each.isRepeated()
+            && ReplayCopies.asksToDrop(settings.name(), each.record.message().headers())) {
+          dropping++;
+        }
+      }
+      if (dropping == fresh.size()) {
+        FollowUps.startDropping();
+      } else if (dropping > 0) {
+        throw new Regroup.Mixed();
+      }
     }
 
     private void call(Connection guarded) throws SQLException, HandlerFailure {
       hasBegunCalls = true;
-      List<Received.WithMessage> resolved = withPayloads(guarded, fresh);
+      List<Received.WithMessage> resolved = withPayloads(guarded, recordsOf(fresh));
       ConsumedIds.set(resolved.stream().map(Received::raw).toList());
       CallLimit limit = new CallLimit(settings, stop, connection);
       int perCall = settings.handlesBatches() ? resolved.size() : 1;
@@ -141,80 +187,57 @@ public record Effects(Settings settings, Settings.Handler handler, Stop stop) {
 
     /** Removes the IDs of the remaining records, and returns the number of the other records. */
     private int endEarly() throws SQLException {
-      int finished = records.indexOf(fresh.get(calls));
+      int finished = stored.indexOf(fresh.get(calls));
       if (next == CallLimit.Next.ROLL_BACK) {
         throw new Regroup.OutOfTime(finished);
       }
-      Set<UUID> unused = new HashSet<>(newIds);
-      idsOf(records.subList(0, finished)).forEach(unused::remove);
-      settings.inbox().remove(connection, List.copyOf(unused));
+      List<UUID> unused =
+          stored.subList(finished, stored.size()).stream()
+              .flatMap(each -> each.recorded.stream())
+              .filter(Recorded::isNew)
+              .flatMap(row -> row.entry().rowIds().stream())
+              .toList();
+      settings.inbox().remove(connection, unused);
       return finished;
     }
+  }
 
-    void releaseUnappliedIds() {
-      for (Received.WithMessage record : fresh.subList(applied, fresh.size())) {
-        settings.owners().releaseNew(record);
-      }
+  private static List<Received.WithMessage> recordsOf(List<Stored> stored) {
+    return stored.stream().map(Stored::record).toList();
+  }
+
+  /** Warns if a duplicate has another value than the record that was applied. */
+  private void noteContent(Received.WithMessage record) {
+    ConsumerRecord<byte[], byte[]> raw = record.raw();
+    if (record.entry().kind() != InboxEntry.Kind.UNIQUE && raw.value() != null) {
+      CRC32C checksum = new CRC32C();
+      checksum.update(raw.value());
+      settings
+          .contents()
+          .note(
+              record.inboxId(),
+              (int) checksum.getValue(),
+              raw.topic(),
+              raw.partition(),
+              raw.offset());
     }
   }
 
   /**
-   * Returns the IDs to record in the inbox. An operator can <em>replay</em> a past event for this
-   * consumer, which publishes the event again. The replayed record has an inbox ID that is derived
-   * from the event's ID but differs from it, so that the event is applied once more.
-   *
-   * <p>For a replayed record, the result contains the event's own ID too. The inbox lacks that ID
-   * if the original record has not arrived yet. Recording the ID makes the inbox recognize the
-   * original record as a duplicate if it arrives after the replay. A reused event ID is never
-   * included, because it belongs to another record.
+   * Whether an earlier release of this library has applied the record under a truncated ID.
+   * Releases up to 0.7.0 dropped digits of some IDs when they parsed the IDs as UUIDs, and stored
+   * the truncated IDs in the inbox. A record that such a release has applied therefore looks new
+   * when its full ID is inserted.
    */
-  private static List<UUID> idsOf(List<Received.WithMessage> records) {
-    List<UUID> ids = new ArrayList<>(records.size());
-    for (Received.WithMessage record : records) {
-      ids.add(record.inboxId());
-      if (record.idKind() != Received.IdKind.WITH_KEY_AND_TYPE
-          && !record.inboxId().equals(record.message().id())) {
-        ids.add(record.message().id());
-      }
+  private boolean wasAppliedEarlier(Connection connection, Received.WithMessage record)
+      throws SQLException {
+    UUID truncated = record.truncatedId();
+    boolean isRecorded =
+        truncated != null && TruncatedIds.isRecorded(settings.inbox(), connection, truncated);
+    if (isRecorded) {
+      TruncatedIds.warnOfSkip(record.position().toString());
     }
-    return ids;
-  }
-
-  /**
-   * Omits the records that an earlier release of this library has already applied under a truncated
-   * ID. Releases up to 0.7.0 dropped digits of some IDs when they parsed the IDs as UUIDs, and
-   * stored the truncated IDs in the inbox. A record that such a release has applied therefore looks
-   * new when its full ID is inserted.
-   */
-  private List<Received.WithMessage> notAppliedEarlier(
-      Connection connection, List<Received.WithMessage> records) throws SQLException {
-    List<Received.WithMessage> fresh = new ArrayList<>(records.size());
-    for (Received.WithMessage record : records) {
-      UUID truncated = record.truncatedId();
-      if (truncated != null && TruncatedIds.isRecorded(settings.inbox(), connection, truncated)) {
-        TruncatedIds.warnOfSkip(record.position().toString());
-      } else {
-        fresh.add(record);
-      }
-    }
-    return fresh;
-  }
-
-  /**
-   * Returns, for each of the given IDs, the first record with that ID. A message that occurs twice
-   * in {@code records} is thus handled only once.
-   */
-  private static List<Received.WithMessage> withIds(
-      List<Received.WithMessage> records, List<UUID> ids) {
-    Set<UUID> left = new HashSet<>(ids);
-    List<Received.WithMessage> first = new ArrayList<>(ids.size());
-    for (Received.WithMessage record : records) {
-      if (left.remove(record.inboxId())) {
-        first.add(record);
-        left.remove(record.message().id());
-      }
-    }
-    return first;
+    return isRecorded;
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.consumer.InboxConsumerException;
+import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -24,6 +25,7 @@ import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailur
 import org.outboxconnect.client.consumer.internal.processing.transaction.ConsumerDatabase.Purpose;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.FollowUps;
 
 /**
  * Runs the transactions that call the handler, and decides whether a failure is caused by the
@@ -47,7 +49,7 @@ public final class HandlerTransactions {
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
   /**
-   * The failures of partly committed records, by inbox ID. A record is partly committed if one of
+   * The failures of partly committed records, by position. A record is partly committed if one of
    * the handler's own SQL statements has committed the transaction too early, as DDL does on MySQL.
    * Such a record must be dead-lettered without a retry, because a retry would repeat the committed
    * writes.
@@ -57,7 +59,7 @@ public final class HandlerTransactions {
    * calls removes the record's entry, and throws the stored failure instead of calling the handler
    * again.
    */
-  private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
+  private final Map<RecordPosition, HandlerFailure> partlyCommitted = new HashMap<>();
 
   /**
    * The statements of a transaction. They may run several times, because a transaction that fails
@@ -135,10 +137,10 @@ public final class HandlerTransactions {
 
   private void requireNotPartlyCommitted(List<Received.WithMessage> records) throws HandlerFailure {
     for (Received.WithMessage record : records) {
-      HandlerFailure failure = partlyCommitted.get(record.inboxId());
+      HandlerFailure failure = partlyCommitted.get(record.position());
       if (failure != null) {
         if (records.size() == 1) {
-          partlyCommitted.remove(record.inboxId());
+          partlyCommitted.remove(record.position());
         }
         throw failure;
       }
@@ -151,14 +153,14 @@ public final class HandlerTransactions {
       T committed =
           database.withHandler(
               connection -> {
-                releaseIds();
+                reset();
                 result.set(work.on(connection));
                 return requireNonNull(result.get());
               },
               isBatch && settings.sizesTransactions()
                   ? Purpose.DIVISIBLE_HANDLER
                   : Purpose.HANDLER);
-      handled.clear();
+      reportDropped();
       return committed;
     } catch (HandlerFailure failure) {
       if (handled.isEmpty()
@@ -174,17 +176,24 @@ public final class HandlerTransactions {
           "%s is applied and is not retried, but a callback after its commit has failed: %s"
               .formatted(handled.get(0).position(), Failures.locate(failure.reason())),
           settings.failures().loggable(failure.reason()));
-      handled.clear();
+      reportDropped();
       return requireNonNull(result.get());
     } finally {
-      releaseIds();
+      reset();
     }
   }
 
-  /** Ends the ownership of the IDs that a failed transaction has inserted. */
-  private void releaseIds() {
-    handled.forEach(record -> settings.owners().releaseNew(record));
+  private void reportDropped() {
+    int dropped = FollowUps.stopDropping();
+    if (dropped > 0) {
+      settings.report(listener -> listener.followUpsDropped(dropped));
+    }
+  }
+
+  /** Forgets what the last transaction has done. */
+  private void reset() {
     handled.clear();
+    FollowUps.stopDropping();
   }
 
   private HandlerFailure notePartialCommit(Throwable reason, boolean isBatch) {
@@ -199,18 +208,22 @@ public final class HandlerTransactions {
       LOG.log(
           Level.ERROR,
           "Cannot delete the inbox rows of {0}, so a redrive would skip them as duplicates. [Hint: delete them before you retry the dead letters]",
-          handled.stream().map(Received.WithMessage::inboxId).toList());
+          handledRows());
     }
     if (isBatch) {
-      handled.forEach(record -> partlyCommitted.put(record.inboxId(), failure));
+      handled.forEach(record -> partlyCommitted.put(record.position(), failure));
     }
     return failure;
   }
 
   private void deleteInboxRows(Tables tables) throws SQLException {
-    for (Received.WithMessage record : handled) {
-      Backend.of(tables.connection()).forget(settings.schema(), settings.name(), record.inboxId());
+    for (UUID id : handledRows()) {
+      Backend.of(tables.connection()).forget(settings.schema(), settings.name(), id);
     }
+  }
+
+  private List<UUID> handledRows() {
+    return handled.stream().flatMap(record -> record.entry().rowIds().stream()).toList();
   }
 
   /**

@@ -8,7 +8,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stop;
-import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.retry.HandlerFailure;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
@@ -107,33 +106,6 @@ public final class RecordTransactions {
   }
 
   /**
-   * Whether the record has the ID of a record with another key or type. To find out, this method
-   * begins to apply the record, and rolls back before the handler.
-   */
-  public boolean reusesId(Received.WithMessage record) {
-    Guard noHandler =
-        (connection, newRecords) -> {
-          throw new NotReused();
-        };
-    Finish noCommit =
-        (tables, left) -> {
-          throw new NotReused();
-        };
-    try {
-      commit(List.of(record), noHandler, noCommit, noCommit);
-      return false;
-    } catch (NotReused rolledBack) {
-      return false;
-    } catch (HandlerFailure failure) {
-      return failure.isReusedId();
-    }
-  }
-
-  private static final class NotReused extends Stopped {
-    private static final long serialVersionUID = 1L;
-  }
-
-  /**
    * Applies the records in one transaction, commits it, and reports the result to the application's
    * listener.
    *
@@ -172,16 +144,15 @@ public final class RecordTransactions {
   private Applied applyIn(
       Connection connection,
       boolean hasContext,
-      List<Received.WithMessage> records,
+      List<Received.WithMessage> accepted,
       Guard guard,
       Finish finish)
       throws SQLException, HandlerFailure {
     guard.checkBeforeInsert(connection);
-    List<Received.WithMessage> accepted =
-        ReusedIdCheck.identifyRedriven(shared.settings(), connection, records);
     Effects.Result result =
         transactions.apply(connection, accepted, fresh -> guard.check(connection, fresh.size()));
-    Received left = result.finished() < accepted.size() ? accepted.get(result.finished()) : null;
+    int finished = result.finished().size();
+    Received left = finished < accepted.size() ? accepted.get(finished) : null;
     Tables tables = database.tablesOn(connection);
     boolean isOwn = !hasContext || tables.progress().isVisible(accepted.get(0).partition());
     if (isOwn) {
@@ -189,8 +160,7 @@ public final class RecordTransactions {
     } else {
       requireDurable(tables);
     }
-    return new Applied(
-        accepted.subList(0, result.finished()), result.calls(), result.handlerTime(), isOwn, left);
+    return new Applied(result.finished(), result.calls(), result.handlerTime(), isOwn, left);
   }
 
   private void handle(Connection connection, List<Received.WithMessage> records) throws Exception {

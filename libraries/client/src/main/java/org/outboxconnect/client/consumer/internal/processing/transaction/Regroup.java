@@ -30,6 +30,14 @@ public abstract sealed class Regroup extends Stopped {
     }
   }
 
+  /**
+   * A replay drops the follow-up events of some new records, but not those of the others. The
+   * handler has not run.
+   */
+  public static final class Mixed extends Regroup {
+    private static final long serialVersionUID = 1L;
+  }
+
   /** The transaction has failed with a deadlock or a serialization failure. */
   public static final class Conflicted extends Regroup {
     private static final long serialVersionUID = 1L;

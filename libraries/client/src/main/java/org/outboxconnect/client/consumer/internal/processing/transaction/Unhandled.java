@@ -44,13 +44,13 @@ public final class Unhandled {
   }
 
   private boolean takes(Received.WithMessage record) {
-    return !ReplayCopies.isForAnother(settings.name(), record.raw())
+    return !ReplayCopies.isForAnother(settings.name(), record.message().headers())
         && settings.filter().test(record.message());
   }
 
   /** Reports a rejected record. A replay's copy for another consumer counts as a duplicate. */
   public void report(Received.WithMessage record) {
-    if (ReplayCopies.isForAnother(settings.name(), record.raw())) {
+    if (ReplayCopies.isForAnother(settings.name(), record.message().headers())) {
       settings.report(listener -> listener.applied(0, 1, Duration.ZERO));
       return;
     }

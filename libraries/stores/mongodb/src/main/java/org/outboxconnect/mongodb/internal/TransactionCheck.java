@@ -1,4 +1,4 @@
-package org.outboxconnect.mongodb;
+package org.outboxconnect.mongodb.internal;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.mongodb.internal.MongoStore;
 
 /**
  * Checks the caller's MongoDB session before a write to the outbox or inbox. The check refuses the
@@ -19,7 +18,7 @@ import org.outboxconnect.mongodb.internal.MongoStore;
  * refuses the write if the outbox or inbox is not installed, because MongoDB would then create the
  * collection implicitly, without its indexes. Thread-safe.
  */
-final class TransactionCheck {
+public final class TransactionCheck {
 
   private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final String HINT =
@@ -31,13 +30,13 @@ final class TransactionCheck {
   private volatile long installedUntilNanos = System.nanoTime();
   private volatile long defaultSafeUntilNanos = System.nanoTime();
 
-  TransactionCheck(MongoClient client, String what, BooleanSupplier isInstalled) {
+  public TransactionCheck(MongoClient client, String what, BooleanSupplier isInstalled) {
     this.client = client;
     this.what = what;
     this.isInstalled = isInstalled;
   }
 
-  void require(ClientSession session) {
+  public void require(ClientSession session) {
     if (!session.hasActiveTransaction()) {
       throw refusal(
           "the session has no active transaction. [Hint: call it inside session.withTransaction]");
