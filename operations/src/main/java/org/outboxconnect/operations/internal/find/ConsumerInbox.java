@@ -1,11 +1,16 @@
 package org.outboxconnect.operations.internal.find;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.outboxconnect.client.internal.InboxEntry;
+import org.outboxconnect.client.internal.InboxEntry.Hashes;
+import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.storeadmin.internal.AppliedMessages;
+import org.outboxconnect.storeadmin.internal.AppliedMessages.Row;
 import org.outboxconnect.storeadmin.internal.DeadLetters.DeadLetter;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
 
@@ -19,47 +24,83 @@ import org.outboxconnect.storeadmin.internal.InboxAdmin;
 record ConsumerInbox(
     String consumer, String url, List<String> topics, InboxAdmin admin, AppliedMessages messages) {
 
-  /** The default name of an {@code InboxConsumer}'s dead-letter topic. */
-  String deadLetterTopic() {
-    return consumer + ".dead-letters";
+  /**
+   * A row that shows that the consumer has applied a record.
+   *
+   * @param isProof false if the row can also be that of a record with the same event ID
+   */
+  record Applied(Step step, boolean isProof) {}
+
+  /** Returns the row of the event that these copies carry. */
+  Optional<Applied> applied(List<Copy> copies) {
+    List<InboxEntry> entries =
+        copies.stream().flatMap(copy -> copy.entriesOf(consumer).stream()).distinct().toList();
+    List<Row> rows =
+        messages.rows(consumer, entries.stream().flatMap(each -> each.rowIds().stream()).toList());
+    boolean hasRowOfAnother = false;
+    for (Row row : rows) {
+      Hashes stored = new Hashes(row.keyHash(), row.typeHash());
+      for (InboxEntry entry : entries) {
+        boolean hasId = row.id().equals(entry.id());
+        if (hasId && !stored.matches(entry.hashes())) {
+          hasRowOfAnother = true;
+        } else if (row.id().equals(entry.ownId())
+            || (hasId && stored.isKeyComparableWith(entry.hashes()))) {
+          return Optional.of(new Applied(stepOf(row), true));
+        }
+      }
+    }
+    return hasRowOfAnother ? Optional.empty() : first(rows).map(step -> new Applied(step, false));
   }
 
-  /** Returns when the consumer has applied a record under one of these IDs. */
-  Optional<Step> applied(List<UUID> ids) {
-    return messages
-        .appliedAt(consumer, ids)
-        .map(time -> Step.ofConsumer(time, consumer, Step.State.APPLIED, null, null));
+  /** Whether {@code @Idempotent} of 0.10.0 has marked the ID of these copies as reused. */
+  boolean isMarkedAsReused(List<Copy> copies) {
+    List<UUID> marks =
+        copies.stream()
+            .flatMap(copy -> copy.entriesOf(consumer).stream())
+            .map(entry -> RecordIds.reuseMarkOf(entry.id()))
+            .toList();
+    return !messages.rows(consumer, marks).isEmpty();
   }
 
-  /** Returns the consumer's dead letter with one of these IDs or positions. */
-  Optional<Step> deadLetter(Stream<String> names) {
-    return deadLetters(names, 1).findFirst().map(this::stepOf);
+  /** Returns the dead letters that have the ID and the key of these copies, oldest first. */
+  List<DeadLetter> deadLetters(List<Copy> copies) {
+    Stream<UUID> ids =
+        copies.stream()
+            .flatMap(copy -> copy.entriesOf(consumer).stream())
+            .flatMap(entry -> entry.rowIds().stream());
+    List<String> names =
+        Stream.concat(ids.map(UUID::toString), copies.stream().map(Copy::position)).toList();
+    return deadLetters(names.stream())
+        .filter(letter -> names.contains(letter.id()))
+        .filter(letter -> letter.key() == null || copies.getFirst().hasKey(letter.key()))
+        .toList();
   }
 
-  /** Returns the dead letter of one of these very copies, and not of another record with its ID. */
-  Optional<Step> deadLetterOf(List<Copy> copies, List<UUID> ids) {
-    List<String> positions = copies.stream().map(Copy::position).toList();
-    return deadLetters(ids.stream().map(UUID::toString), Integer.MAX_VALUE)
-        .filter(letter -> positions.contains(letter.position()))
-        .findFirst()
-        .map(this::stepOf);
-  }
-
-  private Stream<DeadLetter> deadLetters(Stream<String> names, int limit) {
+  private Stream<DeadLetter> deadLetters(Stream<String> names) {
     return topics.isEmpty()
         ? Stream.empty()
-        : admin.deadLetters(consumer, names.toList()).list(limit).stream();
+        : admin.deadLetters(consumer, names.toList()).list(Integer.MAX_VALUE).stream();
   }
 
   /** Returns what the inbox knows under these IDs. A row counts more than an old dead letter. */
   Optional<Step> stepUnder(List<UUID> ids) {
     return ids.isEmpty()
         ? Optional.empty()
-        : applied(ids).or(() -> deadLetter(ids.stream().map(UUID::toString)));
+        : first(messages.rows(consumer, ids))
+            .or(() -> deadLetters(ids.stream().map(UUID::toString)).findFirst().map(this::stepOf));
+  }
+
+  private Optional<Step> first(List<Row> rows) {
+    return rows.stream().min(Comparator.comparing(Row::receivedAt)).map(this::stepOf);
+  }
+
+  private Step stepOf(Row row) {
+    return Step.ofConsumer(row.receivedAt(), consumer, Step.State.APPLIED, null, null);
   }
 
   /** The command gets no options of this run, because those describe the outbox's database. */
-  private Step stepOf(DeadLetter letter) {
+  Step stepOf(DeadLetter letter) {
     return Step.ofConsumer(
         letter.parkedAt(),
         consumer,

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.storeadmin.internal.DeadLetters.DeadLetter;
 
 /**
  * Finds out what each consumer has done with the events. A consumer's name in the inbox is by
@@ -20,12 +20,12 @@ import org.outboxconnect.operations.internal.cli.Context;
 final class ConsumerSearch {
 
   /**
-   * Copies that a consumer applies once, under the same IDs.
+   * Copies that a consumer applies once.
    *
    * @param replay the replay that names the consumer
-   * @param reuse the first of the copies that it has dead-lettered for a reused event ID
+   * @param first the first copy with their key and event type
    */
-  private record Delivery(Optional<String> replay, Optional<Copy> reuse) {}
+  private record Delivery(Optional<String> replay, Copy first) {}
 
   /** What a consumer has done with the copies of one delivery. */
   private record Outcome(Delivery delivery, Step step, List<Copy> copies) {
@@ -82,7 +82,7 @@ final class ConsumerSearch {
     if (!copies.isEmpty()) {
       coverage.attempt(
           "The listeners' retry and dead-letter topics",
-          () -> failures.read(context, coverage, kafka.visibleTopics(), consumers, copies));
+          () -> failures.read(context, coverage, kafka.visibleTopics(), copies));
     }
     for (ConsumerInbox inbox : consumers) {
       coverage.attempt(
@@ -107,10 +107,7 @@ final class ConsumerSearch {
     }
     List<Outcome> outcomes = new ArrayList<>();
     deliveries.forEach((delivery, copies) -> {
-      for (Step step :
-          delivery.reuse().isPresent()
-              ? List.of(stepOfReuse(inbox, copies))
-              : stepsOf(inbox, copies)) {
+      for (Step step : stepsOf(inbox, copies, trail)) {
         outcomes.add(
             new Outcome(
                 delivery,
@@ -120,7 +117,7 @@ final class ConsumerSearch {
     });
     for (Outcome outcome : outcomes) {
       if (outcomes.stream().noneMatch(later -> later.resolves(outcome))
-          || hasReusedId(inbox, outcome)) {
+          || inbox.isMarkedAsReused(outcome.copies())) {
         trail.atConsumers.add(outcome.step());
       } else if (outcome.step().next() != null) {
         // The inbox keeps this dead letter until an operator acts on it.
@@ -129,83 +126,52 @@ final class ConsumerSearch {
     }
   }
 
-  /** Replays of two records with one ID share an ID too, so a replay's row proves nothing then. */
-  private boolean hasReusedId(ConsumerInbox inbox, Outcome outcome) {
-    return outcome.delivery().reuse().isPresent()
-        || isForReusedId(outcome.step())
-        || sharesRow(inbox, outcome.copies());
-  }
-
-  private static boolean isForReusedId(Step deadLetter) {
-    return String.valueOf(deadLetter.detail()).contains("reused_id");
-  }
-
-  /** Whether the row of these copies' ID can be that of a record with another key or type. */
-  private boolean sharesRow(ConsumerInbox inbox, List<Copy> copies) {
-    List<UUID> marks = idsOf(inbox, copies).stream().map(RecordIds::reuseMarkOf).toList();
-    return hasSeveralEvents(copies)
-        || copies.stream().anyMatch(copy -> failures.isContested(inbox.consumer(), copy))
-        || inbox.applied(marks).isPresent();
-  }
-
-  private static List<UUID> idsOf(ConsumerInbox inbox, List<Copy> copies) {
-    return copies.stream()
-        .flatMap(copy -> copy.inboxIdsOf(inbox.consumer()).stream())
-        .distinct()
-        .toList();
-  }
-
-  private Delivery deliveryOf(String consumer, Copy copy, Trail trail) {
-    Optional<String> replay = copy.replayFor(consumer);
+  private static Delivery deliveryOf(String consumer, Copy copy, Trail trail) {
     return new Delivery(
-        replay,
-        trail.copies.stream()
-            .filter(other -> other.matches(copy) && other.replayFor(consumer).equals(replay))
-            .filter(other -> failures.isReuse(consumer, other))
-            .findFirst());
+        copy.replayFor(consumer),
+        trail.copies.stream().filter(other -> !differ(copy, other)).findFirst().orElse(copy));
   }
 
-  /** The row of a reused event ID belongs to another record, so it proves nothing about these. */
-  private static Step stepOfReuse(ConsumerInbox inbox, List<Copy> copies) {
-    String consumer = inbox.consumer();
-    List<UUID> ids = copies.stream().flatMap(copy -> copy.reusedIdsOf(consumer).stream()).toList();
-    String why =
-        "a record with this key and type became a dead letter because another record has its event ID, and no row shows a redrive. It may have been discarded";
-    return inbox
-        .deadLetter(ids.stream().map(UUID::toString))
-        .or(() -> inbox.applied(ids))
-        .orElse(unknown(consumer, why));
+  /** Whether two copies are different events of one topic. */
+  private static boolean differ(Copy one, Copy other) {
+    return one.topic().equals(other.topic()) && !one.matches(other);
   }
 
   /** Returns what a consumer has done with these copies; empty if it is not known to read them. */
-  private List<Step> stepsOf(ConsumerInbox inbox, List<Copy> copies) {
+  private List<Step> stepsOf(ConsumerInbox inbox, List<Copy> copies, Trail trail) {
     String consumer = inbox.consumer();
-    List<UUID> ids = idsOf(inbox, copies);
-    Stream<String> names =
-        Stream.of(
-                ids.stream(),
-                copies.stream().flatMap(copy -> copy.reusedIdsOf(consumer).stream()),
-                copies.stream().map(Copy::position))
-            .flatMap(each -> each.map(Object::toString));
+    List<String> ofOthers =
+        trail.copies.stream()
+            .filter(other -> copies.stream().anyMatch(copy -> differ(copy, other)))
+            .map(Copy::position)
+            .toList();
     // Look for a dead letter first, because a redrive replaces it with a row of the inbox.
-    Optional<Step> failed = inbox.deadLetter(names).or(() -> failures.of(consumer, copies));
-    Step applied = inbox.applied(ids).orElse(null);
-    if (applied == null) {
+    List<DeadLetter> letters =
+        inbox.deadLetters(copies).stream()
+            .filter(letter -> !ofOthers.contains(letter.position()))
+            .toList();
+    Optional<Step> failed =
+        letters.stream().findFirst().map(inbox::stepOf).or(() -> failures.of(consumer, copies));
+    ConsumerInbox.Applied row = inbox.applied(copies).orElse(null);
+    if (row == null || (!row.isProof() && letters.stream().anyMatch(ConsumerSearch::isReuse))) {
       return failed.or(() -> stepWithoutRow(inbox, copies)).stream().toList();
     }
-    // A dead letter that is newer than the row is of another record with the same event ID.
+    Step applied = row.step();
     Optional<Step> later =
         failed.filter(step -> step.state() == Step.State.DEAD_LETTER && step.isAfter(applied));
-    if (later.filter(ConsumerSearch::isForReusedId).isPresent()) {
-      return List.of(later.get());
-    } else if (sharesRow(inbox, copies)) {
+    if (row.isProof()) {
+      return stepsBeside(applied, failed, inbox.consumer(), trail);
+    } else if (!ofOthers.isEmpty() || inbox.isMarkedAsReused(copies)) {
       String why =
           "records with several keys or types have this ID, and the inbox does not show which of them it has applied";
       return Stream.concat(Stream.of(unknown(consumer, why)), later.stream()).toList();
     }
+    List<String> positions = copies.stream().map(Copy::position).toList();
     Optional<Step> earlier =
-        inbox
-            .deadLetterOf(copies, ids)
+        letters.stream()
+            .filter(letter -> positions.contains(letter.position()))
+            .findFirst()
+            .map(inbox::stepOf)
             .or(() -> failures.deadLetterOfAll(consumer, copies))
             .filter(step -> !step.isAfter(applied));
     if (earlier.isPresent()) {
@@ -216,12 +182,22 @@ final class ConsumerSearch {
     return Stream.concat(Stream.of(applied), later.stream()).toList();
   }
 
-  /** Whether copies in one topic differ in their keys or types. */
-  private static boolean hasSeveralEvents(List<Copy> copies) {
-    return copies.stream()
-        .anyMatch(one ->
-            copies.stream()
-                .anyMatch(other -> one.topic().equals(other.topic()) && !one.matches(other)));
+  /** Returns the steps of an event that is proven to be applied, and may also have failed. */
+  private static List<Step> stepsBeside(
+      Step applied, Optional<Step> failed, String consumer, Trail trail) {
+    Step letter = failed.filter(step -> step.state() == Step.State.DEAD_LETTER).orElse(null);
+    if (letter != null && letter.isAfter(applied)) {
+      return List.of(applied, letter);
+    } else if (letter == null || letter.next() == null) {
+      return List.of(applied);
+    } else if (trail.copies.stream().anyMatch(copy -> copy.replayFor(consumer).isPresent())) {
+      return List.of(letter); // The replay has inserted the row, and has a step of its own.
+    }
+    return List.of(letter.about("discard it, because a duplicate has been applied"), applied);
+  }
+
+  private static boolean isReuse(DeadLetter letter) {
+    return letter.reason().equals("reused_id");
   }
 
   private Optional<Step> stepWithoutRow(ConsumerInbox inbox, List<Copy> copies) {

@@ -19,6 +19,7 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
@@ -108,19 +109,18 @@ record Copy(
         : Optional.empty();
   }
 
-  /** Returns the IDs under which this consumer's inbox can know the record. */
-  List<UUID> inboxIdsOf(String consumer) {
-    return replayFor(consumer).isEmpty()
-        ? inboxIds
-        : inboxIds.stream().map(id -> Inbox.forConsumer(consumer).idFor(id, replay)).toList();
+  /** Returns the entries under which this consumer's inbox can know the record. */
+  List<InboxEntry> entriesOf(String consumer) {
+    byte[] bytes = key == null ? null : HexFormat.of().parseHex(key);
+    Map<String, String> own = replayFor(consumer).isEmpty() ? Map.of() : replay;
+    return inboxIds.stream()
+        .map(id -> InboxEntry.of(Inbox.forConsumer(consumer).idFor(id, own), bytes, type))
+        .toList();
   }
 
-  /** Returns the IDs that the record gets instead if one with another key or type has its ID. */
-  List<UUID> reusedIdsOf(String consumer) {
-    byte[] bytes = key == null ? null : HexFormat.of().parseHex(key);
-    return inboxIdsOf(consumer).stream()
-        .map(id -> RecordIds.ofKeyAndType(id, bytes, type))
-        .toList();
+  /** Whether the record has this key, which is given as an inbox stores it for a dead letter. */
+  boolean hasKey(String text) {
+    return text.equals("0x" + key) || HexFormat.of().formatHex(text.getBytes(UTF_8)).equals(key);
   }
 
   /** Whether a consumer takes the two for the same event. A missing type matches any type. */

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,9 +31,6 @@ import org.outboxconnect.operations.internal.server.Kafka;
  * The records that listeners of Spring Kafka have moved to a retry or dead-letter topic, such as
  * {@code orders-dlt}. They are recognized by the original position in their headers, because a
  * record that is moved through the outbox gets a new event ID.
- *
- * <p>It also knows the records that an {@code InboxConsumer} has dead-lettered for a reused event
- * ID. After a discard, only the dead-letter topic shows that the ID's row is not theirs.
  */
 final class FailureTopics {
 
@@ -45,69 +41,26 @@ final class FailureTopics {
   /** The position of a copy, and the group that has failed on it. */
   private record Failure(String position, String group) {}
 
-  /** An ID in one consumer's inbox. */
-  private record InboxId(UUID id, String consumer) {
-
-    /** The ID that all records with this copy's event ID share. */
-    static InboxId shared(String consumer, Copy copy) {
-      return new InboxId(copy.inboxIds().getFirst(), consumer);
-    }
-
-    /** The ID that this copy shares only with those of the same key and type. */
-    static InboxId own(String consumer, Copy copy) {
-      return new InboxId(copy.reusedIdsOf(consumer).getFirst(), consumer);
-    }
-  }
-
   private final Map<Failure, Step> furthest = new HashMap<>();
-  private final Set<InboxId> deadLetters = new HashSet<>();
-  private final Set<InboxId> reuses = new HashSet<>();
-  private final Set<InboxId> reusedIds = new HashSet<>();
-  private final Set<UUID> ids = new HashSet<>();
   private final Set<String> positions = new HashSet<>();
 
-  /**
-   * Reads the listeners' topics from the earliest copy on. Reads those of the inboxes whole,
-   * because the dead letter can be of an original that is far older than the copies that were
-   * found.
-   */
-  void read(
-      Context context,
-      Coverage coverage,
-      Set<String> visibleTopics,
-      List<ConsumerInbox> inboxes,
-      List<Copy> copies)
+  /** Reads the listeners' topics from the earliest copy on. */
+  void read(Context context, Coverage coverage, Set<String> visibleTopics, List<Copy> copies)
       throws ExecutionException, InterruptedException {
     Set<String> topics = new TreeSet<>();
     visibleTopics.stream()
         .filter(name -> ExplicitTopics.isForFailures(name) || DEAD.matcher(name).matches())
         .filter(name -> copies.stream().anyMatch(copy -> name.startsWith(copy.topic())))
         .forEach(topics::add);
-    Set<String> inboxTopics = new TreeSet<>();
-    for (ConsumerInbox inbox : inboxes) {
-      if (copies.stream().noneMatch(copy -> inbox.topics().contains(copy.topic()))) {
-        continue;
-      }
-      if (visibleTopics.contains(inbox.deadLetterTopic())) {
-        inboxTopics.add(inbox.deadLetterTopic());
-      } else {
-        coverage.omit(
-            "Whether consumer %s has discarded a record with a reused event ID is unknown, because topic %s does not exist or may not be described."
-                .formatted(inbox.consumer(), inbox.deadLetterTopic()));
-      }
-    }
-    topics.removeAll(inboxTopics);
-    if (topics.isEmpty() && inboxTopics.isEmpty()) {
+    if (topics.isEmpty()) {
       return;
     }
     copies.forEach(copy -> positions.add(copy.position()));
-    copies.forEach(copy -> ids.addAll(copy.inboxIds()));
     Instant earliest = copies.stream().map(Copy::time).min(Instant::compareTo).orElseThrow();
     try (Consumer<byte[], byte[]> consumer = context.kafka().consumer(KafkaSearch.SETTINGS)) {
       PeriodReader reader = new PeriodReader(context, coverage);
       Period later = new Period(Period.after(earliest).since(), null);
       reader.read(consumer, partitionsOf(consumer, topics), later, this::visit);
-      reader.read(consumer, partitionsOf(consumer, inboxTopics), Period.ALWAYS, this::visit);
     }
   }
 
@@ -120,9 +73,6 @@ final class FailureTopics {
 
   private void visit(ConsumerRecord<byte[], byte[]> record) {
     Headers headers = record.headers();
-    if (headers.lastHeader("inbox.dead.reason") != null) {
-      noteDeadLetter(record);
-    }
     String group = text(first(headers, "kafka_dlt-original-consumer-group"));
     boolean isDead = DEAD.matcher(record.topic()).matches();
     for (String prefix : PREFIXES) {
@@ -144,35 +94,6 @@ final class FailureTopics {
         furthest.merge(new Failure(position, group), step, FailureTopics::further);
       }
     }
-  }
-
-  private void noteDeadLetter(ConsumerRecord<byte[], byte[]> record) {
-    Headers headers = record.headers();
-    String consumer = text(first(headers, "inbox.dead.consumer"));
-    Copy original = Copy.of(record, text(first(headers, "inbox.dead.topic")));
-    if (!ids.contains(original.inboxIds().getFirst())) {
-      return;
-    }
-    if ("reused_id".equals(Copy.text(headers, "inbox.dead.reason"))) {
-      reuses.add(InboxId.own(consumer, original));
-      reusedIds.add(InboxId.shared(consumer, original));
-    } else {
-      deadLetters.add(InboxId.own(consumer, original));
-    }
-  }
-
-  /**
-   * Whether a consumer has failed on this event, and another record has its ID. A replay of that
-   * record can then have inserted the ID's row.
-   */
-  boolean isContested(String consumer, Copy copy) {
-    return deadLetters.contains(InboxId.own(consumer, copy))
-        && reusedIds.contains(InboxId.shared(consumer, copy));
-  }
-
-  /** Whether a consumer has dead-lettered this event because another record has its ID. */
-  boolean isReuse(String consumer, Copy copy) {
-    return reuses.contains(InboxId.own(consumer, copy));
   }
 
   /** A dead letter ends the retries. Otherwise, the later record is the further one. */

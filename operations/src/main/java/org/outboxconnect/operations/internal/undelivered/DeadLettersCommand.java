@@ -134,7 +134,9 @@ public final class DeadLettersCommand {
       DeadLetters table = select(context, selection.isAll() ? null : selection.ids());
       if (!selection.isAll()) {
         selection.reportMissing(
-            table.list(Integer.MAX_VALUE).stream().map(DeadLetter::id).toList(),
+            table.list(Integer.MAX_VALUE).stream()
+                .flatMap(each -> Stream.of(each.id(), each.position()))
+                .toList(),
             STATE,
             context.output());
       }
@@ -230,6 +232,7 @@ public final class DeadLettersCommand {
         throw CommandException.usage(
             "The selection has " + describe(counts), "choose one with --consumer");
       } else if (!counts.isEmpty()) {
+        requireOneKeyPerId(table);
         plan.step("Discard " + describe(counts), table::discard);
         plan.warn("The consumer will never apply these records.");
       }
@@ -237,6 +240,20 @@ public final class DeadLettersCommand {
         context.output().message("Discarded.");
       }
       return selection.exitCode();
+    }
+
+    /** Refuses an ID that several events share, because the operator may mean only one of them. */
+    private void requireOneKeyPerId(DeadLetters table) {
+      List<DeadLetter> letters = selection.isAll() ? List.of() : table.list(Integer.MAX_VALUE);
+      for (String id : selection.ids()) {
+        List<DeadLetter> sharing = letters.stream().filter(each -> each.id().equals(id)).toList();
+        if (sharing.stream().map(DeadLetter::key).distinct().count() > 1) {
+          throw CommandException.usage(
+              "Dead letters with different keys have the ID " + id,
+              "name each by its position: "
+                  + sharing.stream().map(DeadLetter::position).collect(Collectors.joining(" ")));
+        }
+      }
     }
   }
 }

@@ -12,13 +12,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.UUID;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.LongSerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +30,6 @@ import org.outboxconnect.client.consumer.IdentifyBy;
 import org.outboxconnect.client.consumer.InboxConsumer;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.KeyPolicy;
-import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
@@ -194,100 +189,48 @@ class FindIT {
       throws Exception {
     db.installSchema();
     Installation.broker().createTopic(db.topic(), 1);
-    db.start(db.connector("outbox-cdc.json"));
-    String id = write("outbox_write", "a", "first");
-    for (String key : List.of("b", "c")) {
-      db.run(
-          "SELECT outbox_write('%s', '%s', 'OrderPlaced', '2'::jsonb, '{}', '%s')"
-              .formatted(db.name(), key, id));
-    }
-    try (InboxConsumer consumer = consume(db.topic())) {
-      db.await("SELECT count(*) = 2 FROM inbox_parked WHERE reason = 'reused_id'");
-    }
-
-    assertThat(way(find(0, "--key", "a", "--topic", db.topic()))).endsWith("consumer applied");
-    assertThat(way(find(1, "--key", "b", "--topic", db.topic())))
-        .endsWith("consumer dead_letter")
-        .doesNotContain("consumer applied");
-
-    db.run(
-        "DELETE FROM inbox_parked WHERE message_key = 'b'",
-        "UPDATE inbox_parked SET retry = 'requested'");
-    try (InboxConsumer consumer = consume(db.topic())) {
-      db.await("SELECT count(*) = 0 FROM inbox_parked");
-    }
-    assertThat(way(find(1, "--key", "b", "--topic", db.topic())))
-        .as("the discarded record")
-        .endsWith("kafka delivered", "consumer unknown");
-    assertThat(way(find(0, "--key", "c", "--topic", db.topic())))
-        .as("the redriven record")
-        .endsWith("kafka delivered", "consumer applied");
-    assertThat(way(find(1, "--id", id)))
-        .endsWith("consumer applied", "consumer unknown", "consumer applied");
-
-    db.run(
-        "INSERT INTO inbox (consumer, message_id) VALUES ('%s', '%s')"
-            .formatted(db.name(), RecordIds.reuseMarkOf(UUID.fromString(id))));
-    assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
-        .as("with the mark of @Idempotent")
-        .endsWith("consumer unknown");
-  }
-
-  @Test
-  void should_not_call_a_discarded_record_applied_after_the_replay_of_one_with_its_id()
-      throws Exception {
-    db.installSchema();
-    Installation.broker().createTopic(db.topic(), 1);
-    db.start(db.connector("outbox-cdc.json"));
-    String id = write("outbox_write", "a", "poison");
-    db.run(
-        "SELECT outbox_write('%s', 'b', 'OrderPlaced', '2'::jsonb, '{}', '%s')"
-            .formatted(db.name(), id));
+    String id = Uuid7.SHARED.next().toString();
+    send("a", id, "fine");
+    send("b", id, "poison");
+    send("c", id, "fine");
+    long other = send("e", id, "poison");
     try (InboxConsumer consumer = consume(db.topic())) {
       db.await("SELECT count(*) = 2 FROM inbox_parked");
     }
-    db.run("DELETE FROM inbox_parked");
-    db.ctl()
-        .run("replay", "--topic", db.topic(), "--aggregate-id", "b", "--since", "1h", "--yes")
-        .exits(0);
-    try (InboxConsumer consumer = consume(db.topic())) {
-      db.await("SELECT count(*) = 1 FROM inbox");
-    }
+    db.ctl().run("dead-letters", "discard", id, "--yes").exits(2);
+    db.ctl().run("dead-letters", "discard", db.topic() + ":0:" + other, "--yes").exits(0);
+    send("d", id, "fine");
 
-    assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
-        .endsWith("kafka delivered", "consumer unknown");
-    assertThat(find(1, "--id", id).toString()).doesNotContain("a duplicate");
+    assertThat(way(find(0, "--key", "a", "--topic", db.topic()))).endsWith("consumer applied");
+    assertThat(way(find(0, "--key", "c", "--topic", db.topic()))).endsWith("consumer applied");
+    assertThat(way(find(1, "--id", id, "--topic", db.topic())))
+        .endsWith(
+            "consumer applied",
+            "consumer dead_letter",
+            "consumer applied",
+            "consumer unknown",
+            "consumer not_reached");
+
+    db.run("DELETE FROM inbox_parked");
+    assertThat(way(find(1, "--key", "b", "--topic", db.topic())))
+        .as("the discarded record")
+        .doesNotContain("consumer applied");
   }
 
   @Test
-  void should_know_a_discarded_reuse_by_a_later_copy_with_a_text_id() throws Exception {
+  void should_tell_records_with_one_text_id_apart() throws Exception {
     db.installSchema();
     Installation.broker().createTopic(db.topic(), 1);
     send("a", "order-17", "poison");
     send("b", "order-17", "fine");
-    send("c", "order-17", "fine");
-    try (InboxConsumer consumer = consumeAnyId()) {
-      db.await("SELECT count(*) = 3 FROM inbox_parked");
-    }
-    db.run("DELETE FROM inbox_parked");
-    send("b", "order-17", "fine");
     try (InboxConsumer consumer = consumeAnyId()) {
       db.await("SELECT count(*) > 0 FROM inbox");
     }
-    assertThat(way(find(1, "--key", "a", "--topic", db.topic()))).endsWith("consumer unknown");
 
-    long copy = send("c", "order-17", "fine");
-    try (Admin admin =
-        Admin.create(Map.of("bootstrap.servers", Installation.broker().bootstrapServers()))) {
-      admin
-          .deleteRecords(
-              Map.of(new TopicPartition(db.topic(), 0), RecordsToDelete.beforeOffset(copy)))
-          .all()
-          .get();
-    }
-    assertThat(way(find(1, "--key", "c", "--topic", db.topic())))
-        .as("after the original has expired")
-        .endsWith("kafka delivered", "consumer unknown");
+    assertThat(way(find(1, "--key", "a", "--topic", db.topic())))
+        .endsWith("kafka delivered", "consumer dead_letter");
+    assertThat(way(find(0, "--key", "b", "--topic", db.topic())))
+        .endsWith("kafka delivered", "consumer applied");
   }
 
   private InboxConsumer consumeAnyId() {

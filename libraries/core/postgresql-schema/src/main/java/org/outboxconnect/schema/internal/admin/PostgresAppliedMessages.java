@@ -1,6 +1,5 @@
 package org.outboxconnect.schema.internal.admin;
 
-import java.sql.Timestamp;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -26,23 +25,24 @@ record PostgresAppliedMessages(PostgresClient database) implements AppliedMessag
   }
 
   @Override
-  public Optional<Instant> appliedAt(String consumer, List<UUID> ids) {
-    return times(
-            "SELECT received_at FROM inbox WHERE consumer = ? AND message_id = ANY (?::uuid[])",
+  public List<Row> rows(String consumer, List<UUID> ids) {
+    return database.call(() ->
+        database.query(
+            "SELECT message_id, received_at, key_hash, type_hash FROM inbox WHERE consumer = ? AND message_id = ANY (?::uuid[])",
+            row ->
+                new Row(
+                    row.getObject(1, UUID.class),
+                    row.getTimestamp(2).toInstant(),
+                    row.getObject(3, Long.class),
+                    row.getObject(4, Long.class)),
             consumer,
-            ids.stream().map(UUID::toString).toArray(String[]::new))
-        .stream()
-        .min(Instant::compareTo);
+            ids.stream().map(UUID::toString).toArray(String[]::new)));
   }
 
   @Override
   public Optional<Instant> oldest() {
-    return times("SELECT received_at FROM inbox ORDER BY 1 LIMIT 1").stream().findFirst();
-  }
-
-  private List<Instant> times(String sql, Object... arguments) {
-    return database.call(() -> database.query(sql, row -> row.getTimestamp(1), arguments)).stream()
-        .map(Timestamp::toInstant)
-        .toList();
+    String sql = "SELECT received_at FROM inbox ORDER BY 1 LIMIT 1";
+    return database.call(() -> database.query(sql, row -> row.getTimestamp(1).toInstant())).stream()
+        .findFirst();
   }
 }

@@ -45,8 +45,8 @@ final class PostgresDeadLetters implements DeadLetters {
       """;
 
   private static final String SELECTED =
-      " WHERE (?::text IS NULL OR consumer = ?) AND (?::text[] IS NULL OR %s = ANY (?::text[])) AND parked_at <= ?::timestamptz "
-          .formatted(ID);
+      " WHERE (?::text IS NULL OR consumer = ?) AND (?::text[] IS NULL OR ARRAY[message_id::text, %s] && ?::text[]) AND parked_at <= ?::timestamptz "
+          .formatted(POSITION);
 
   private static final String KEY = "jsonb_build_array(consumer, topic, message_key)";
 

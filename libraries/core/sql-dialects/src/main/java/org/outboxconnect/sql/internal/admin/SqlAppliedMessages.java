@@ -1,5 +1,7 @@
 package org.outboxconnect.sql.internal.admin;
 
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,16 +34,23 @@ record SqlAppliedMessages(SqlAdmin admin, Table inbox) implements AppliedMessage
   }
 
   @Override
-  public Optional<Instant> appliedAt(String consumer, List<UUID> ids) {
-    return Sql.chunks(ids.stream().map(UUID::toString).toList(), Sql.MAX_LIST).stream()
-        .flatMap(chunk -> {
-          String query =
-              "SELECT MIN(received_at) FROM %s WHERE consumer = ? AND message_id IN (%s)"
-                  .formatted(inbox, Sql.marks(chunk));
-          return admin.call(sql -> sql.number(query, consumer, chunk)).stream();
-        })
-        .min(Long::compare)
-        .map(Sql::instant);
+  public List<Row> rows(String consumer, List<UUID> ids) {
+    List<Row> rows = new ArrayList<>();
+    for (List<String> chunk : Sql.chunks(ids.stream().map(UUID::toString).toList(), Sql.MAX_LIST)) {
+      String query =
+          "SELECT message_id, received_at, key_hash, type_hash FROM %s WHERE consumer = ? AND message_id IN (%s)"
+              .formatted(inbox, Sql.marks(chunk));
+      rows.addAll(admin.call(sql -> sql.query(query, SqlAppliedMessages::read, consumer, chunk)));
+    }
+    return rows;
+  }
+
+  private static Row read(ResultSet row) throws SQLException {
+    return new Row(
+        UUID.fromString(row.getString(1)),
+        Sql.instant(row.getLong(2)),
+        Sql.nullable(row, 3),
+        Sql.nullable(row, 4));
   }
 
   @Override

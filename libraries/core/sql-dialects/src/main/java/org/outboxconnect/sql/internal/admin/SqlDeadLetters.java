@@ -50,8 +50,8 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Returns the SQL condition for one ID, and adds its parameters. A record without a valid message
-   * ID is identified by its position in Kafka, written as {@code topic:partition:offset}.
+   * Returns the SQL condition for one ID, and adds its parameters. A record can also be named by
+   * its position in Kafka, written as {@code topic:partition:offset}.
    */
   private String condition(String id) {
     Matcher position = POSITION.matcher(id);
@@ -64,7 +64,7 @@ final class SqlDeadLetters implements DeadLetters {
             position.group(1),
             Long.parseLong(position.group(2)),
             Long.parseLong(position.group(3))));
-    return "(message_id IS NULL AND topic = ? AND partition_number = ? AND MOD(record_offset - ?, %s) = 0)"
+    return "(topic = ? AND partition_number = ? AND MOD(record_offset - ?, %s) = 0)"
         .formatted(MovedOffsets.GENERATION);
   }
 
