@@ -60,6 +60,9 @@ final class GuardedConsumer implements MethodInterceptor {
     @Nullable Object[] arguments = call.getArguments();
     if (name.equals("poll")) {
       return poll(call);
+    } else if (name.equals("position")) {
+      // A container that names its partitions asks for their positions before its first poll.
+      findMissingTopics();
     } else if (name.equals("subscribe")
         && arguments.length == 2
         && arguments[1] instanceof ConsumerRebalanceListener springs) {
