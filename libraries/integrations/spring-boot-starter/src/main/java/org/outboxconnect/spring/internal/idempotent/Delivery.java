@@ -55,9 +55,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   List<? extends ConsumerRecord<?, ?>> given = List.of();
 
   /**
-   * The inbox IDs of each record in {@link #given}; null unless their transaction has committed.
+   * A new inbox ID of each record in {@link #given}; null unless their transaction has committed.
    */
-  @Nullable List<List<UUID>> committedIds;
+  @Nullable List<UUID> committedIds;
 
   boolean isInMethod;
   private boolean isInTransaction;

@@ -82,7 +82,10 @@ final class InboxAdvice implements MethodInterceptor {
         new TransactionSynchronization() {
           @Override
           public void afterCommit() {
-            delivery.committedIds = select(ids, fresh);
+            delivery.committedIds =
+                select(stored, fresh).stream()
+                    .map(each -> each.inserted().getFirst().rowId())
+                    .toList();
             binding.duplicates().note(fresh.length, ids.size() - fresh.length);
             binding
                 .metrics()

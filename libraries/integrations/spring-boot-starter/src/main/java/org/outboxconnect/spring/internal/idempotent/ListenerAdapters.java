@@ -150,7 +150,7 @@ final class ListenerAdapters {
         }
         parts.getLast().add(record);
       }
-      return parts;
+      return List.copyOf(parts);
     }
 
     private boolean asksToDrop(ConsumerRecord<?, ?> record) {

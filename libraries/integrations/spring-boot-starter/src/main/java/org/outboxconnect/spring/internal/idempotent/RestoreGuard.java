@@ -280,7 +280,7 @@ final class RestoreGuard {
   }
 
   private void note(Delivery delivery) {
-    List<List<UUID>> ids = delivery.committedIds;
+    List<UUID> ids = delivery.committedIds;
     boolean isUnprotected =
         ids == null
             ? hooked.hasUnprotectedMethod
@@ -293,7 +293,7 @@ final class RestoreGuard {
       if (progress != null && isUnprotected) {
         progress.floor = Math.max(progress.floor, record.offset() + 1);
       } else if (progress != null && ids != null) {
-        last.put(progress, Map.entry(record.offset(), ids.get(index).getFirst()));
+        last.put(progress, Map.entry(record.offset(), ids.get(index)));
       }
       index++;
     }
