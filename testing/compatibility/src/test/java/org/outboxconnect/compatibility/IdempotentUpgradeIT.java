@@ -91,8 +91,9 @@ class IdempotentUpgradeIT {
     consume(Listeners.current(), Database.login(Servers.postgres(), "consumer", "service"));
 
     try (Connection connection = owner.dataSource().getConnection()) {
+      List<String> released = Release.LATEST.files("schema/migrations/outbox");
       assertThat(SchemaMigrator.versions(connection, SchemaScripts.OUTBOX).values())
-          .containsExactly(Release.LATEST.files("schema/migrations/outbox").size());
+          .containsExactly((int) released.stream().filter(file -> file.startsWith("V")).count());
     }
   }
 
