@@ -13,13 +13,11 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The events that one transaction has accepted, but will write only just before its commit. This
- * class is for integrations with a framework that delays its own statements, as JPA does. It is not
- * thread-safe.
+ * class is for integrations with a framework that manages the transaction. It is not thread-safe.
  *
  * <p>A polling relay sends an aggregate's events in the order of their rows. Outside PostgreSQL,
  * and in a replay, that is the commit order only if each transaction locks the aggregate before it
- * writes the row. The rows must therefore follow the framework's delayed updates, which take those
- * locks.
+ * writes the row. The rows must therefore follow the transaction's updates, which take those locks.
  *
  * <p>Each call of {@link #add} is an <i>entry</i>, and the entries are numbered from 0.
  *
@@ -47,10 +45,15 @@ public final class DeferredEvents implements AutoCloseable {
   private static final String STORE_COUNT =
       "pg_catalog.set_config('outbox.deferred_entries', ?, true)";
 
+  /** Keeps the number of written entries likewise, because a rollback can also undo a write. */
+  private static final String STORE_WRITTEN =
+      "SELECT pg_catalog.set_config('outbox.deferred_written', ?, true)";
+
   private static final String EXCHANGE_COUNT =
       """
       SELECT EXISTS (SELECT FROM pg_catalog.pg_cursors WHERE name = 'outbox_deferred'),
-        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int, %s\
+        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int,
+        NULLIF(pg_catalog.current_setting('outbox.deferred_written', true), '')::int, %s\
       """
           .formatted(STORE_COUNT);
 
@@ -58,7 +61,10 @@ public final class DeferredEvents implements AutoCloseable {
   private final EventSpool entries = new EventSpool();
   private final BitSet discarded = new BitSet();
 
-  private record ServerState(boolean blocksCommit, int entries) {}
+  /** The number of entries, from the first on, that have been written or skipped. */
+  private int written;
+
+  private record ServerState(boolean blocksCommit, int entries, int written) {}
 
   /** Creates an empty list, whose events the writer will check and write. */
   public DeferredEvents(OutboxWriter writer) {
@@ -91,19 +97,49 @@ public final class DeferredEvents implements AutoCloseable {
     discarded.set(size, size());
   }
 
+  /** Whether an entry is neither written nor discarded. */
+  public boolean hasUnwritten() {
+    return discarded.nextClearBit(written) < size();
+  }
+
+  /**
+   * Writes the events that have waited so far, and lets further ones wait. Outside PostgreSQL, the
+   * caller must also call this method before each savepoint, or a rollback could lose them.
+   */
+  public void writeEarly(Connection connection) throws SQLException {
+    CallerTransaction.requireCommittable(connection);
+    boolean isPostgres = isPostgres(connection);
+    if (isPostgres) {
+      followRollbacks(connection, size());
+    }
+    writeRemaining(connection);
+    if (isPostgres) {
+      Queries.run(connection, STORE_WRITTEN, Integer.toString(written));
+    }
+  }
+
   /** Writes the remaining events in the order in which they were added. Call it only once. */
   public void write(Connection connection) throws SQLException {
-    CallerTransaction.requireCommittable(connection);
+    if (isPostgres(connection) || hasUnwritten()) {
+      CallerTransaction.requireCommittable(connection);
+    }
     if (isPostgres(connection) && followRollbacks(connection, size())) {
       Queries.execute(connection, "CLOSE outbox_deferred");
     }
+    writeRemaining(connection);
+  }
+
+  private void writeRemaining(Connection connection) throws SQLException {
     Batch batch = new Batch(connection);
-    entries.read((index, entry) -> {
-      if (!discarded.get(index)) {
-        batch.add(entry);
-      }
-    });
+    entries.read(
+        written,
+        (index, entry) -> {
+          if (!discarded.get(index)) {
+            batch.add(entry);
+          }
+        });
     batch.write();
+    written = size();
   }
 
   private static boolean isPostgres(Connection connection) throws SQLException {
@@ -119,12 +155,13 @@ public final class DeferredEvents implements AutoCloseable {
         Queries.one(
             connection,
             EXCHANGE_COUNT,
-            row -> new ServerState(row.getBoolean(1), row.getInt(2)),
+            row -> new ServerState(row.getBoolean(1), row.getInt(2), row.getInt(3)),
             Integer.toString(newSize));
     boolean isReset = server.blocksCommit && server.entries == 0;
     if (!isReset) {
       discardFrom(server.entries);
-    } else if (size() - discarded.cardinality() > 1) {
+      written = server.written;
+    } else if (written > 0 || size() - discarded.cardinality() > 1) {
       throw new SQLException(
           "RESET ALL has hidden which of this transaction's records a rollback to a savepoint has undone. [Hint: reset your own settings by name, or set outbox.lock-aggregates=true]",
           "25000");

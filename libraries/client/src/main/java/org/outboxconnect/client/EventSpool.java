@@ -35,8 +35,8 @@ final class EventSpool implements AutoCloseable {
   private long recentBytes;
   private int size;
 
-  /** A part of the file that holds one serialized array of entries. */
-  private record Page(long position, int length) {}
+  /** A part of the file that holds one serialized array of entries, up to the index end. */
+  private record Page(long position, int length, int end) {}
 
   /** Receives the entries. */
   interface Reader {
@@ -71,21 +71,26 @@ final class EventSpool implements AutoCloseable {
     if (file == null) {
       file = Files.newByteChannel(Files.createTempFile("outbox", ""), READ, WRITE, DELETE_ON_CLOSE);
     }
-    Page page = new Page(file.position(), bytes.size());
+    Page page = new Page(file.position(), bytes.size(), size);
     bytes.writeTo(Channels.newOutputStream(file));
     return page;
   }
 
-  /** Passes all entries to the reader, in the order in which they were added. */
-  void read(Reader reader) throws SQLException {
-    int index = 0;
+  /** Passes the entries from an index on to the reader, in the order in which they were added. */
+  void read(int from, Reader reader) throws SQLException {
     for (Page page : pages) {
-      for (EventColumns entry : load(page)) {
-        reader.accept(index++, entry);
+      if (page.end > from) {
+        read(List.of(load(page)), page.end, from, reader);
       }
     }
-    for (EventColumns entry : recent) {
-      reader.accept(index++, entry);
+    read(recent, size, from, reader);
+  }
+
+  private static void read(List<EventColumns> part, int end, int from, Reader reader)
+      throws SQLException {
+    int start = end - part.size();
+    for (int index = Math.max(start, from); index < end; index++) {
+      reader.accept(index, part.get(index - start));
     }
   }
 
