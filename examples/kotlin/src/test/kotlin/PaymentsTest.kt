@@ -4,12 +4,10 @@ import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.runBlocking
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
-import org.junit.jupiter.api.assertThrows
 import org.outboxconnect.spring.Outbox
 import org.springframework.beans.factory.annotation.Autowired
 import org.springframework.boot.test.context.SpringBootTest
 import org.springframework.jdbc.core.JdbcTemplate
-import org.springframework.transaction.IllegalTransactionStateException
 import org.springframework.transaction.support.TransactionTemplate
 
 @SpringBootTest(properties = ["outbox.kafka.enabled=false", "spring.kafka.bootstrap-servers="])
@@ -40,9 +38,9 @@ class PaymentsTest @Autowired constructor(
     }
 
     @Test
-    fun `should refuse to publish when a dispatcher has left the transaction`() {
-        assertThrows<IllegalTransactionStateException> {
-            transactions.executeWithoutResult { runBlocking(Dispatchers.IO) { outbox.publish(OrderPaid("o-3")) } }
-        }
+    fun `should store the event separately when a dispatcher has left the transaction`() {
+        transactions.executeWithoutResult { runBlocking(Dispatchers.IO) { outbox.publish(OrderPaid("o-3")) } }
+
+        assertThat(events("o-3")).hasSize(1)
     }
 }

@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param topics The topics that KafkaTemplate and StreamBridge send through the outbox. In a name,
  *     .* stands for any characters.
  * @param outsideTransaction What a send to a listed topic does outside a writable transaction. It
- *     also applies to an event that is published after the commit. With auto, it fails if the
+ *     also applies to a published event that is stored separately. With auto, it fails if the
  *     application's caller gets the exception, as in a web request, and is otherwise stored
  *     separately.
  * @param keepEventId Whether a record keeps a header eventId that the application has set. By

@@ -30,6 +30,8 @@ public enum SpringInternals {
    * return that session. It only binds the session to Spring Data's own proxies.
    */
   MONGO_SESSION("data.mongodb.MongoResourceHolder", "getSession()"),
+  LISTENER_PHASE(
+      "transaction.event.TransactionalApplicationListenerSynchronization", "getTransactionPhase()"),
   TEMPLATE_ROUTES("kafka.core.RoutingKafkaTemplate", "factoryMatchers"),
   PRODUCER_SETTINGS("kafka.core.DefaultKafkaProducerFactory", "getProducerConfigs()"),
   CONSUMER_FACTORY("kafka.listener.AbstractMessageListenerContainer", "consumerFactory"),
@@ -73,10 +75,14 @@ public enum SpringInternals {
         : ReflectionUtils.getField((Field) resolved(), target);
   }
 
+  /** Whether the target has this method. */
+  public boolean isMemberOf(Object target) {
+    return ((Method) resolved()).getDeclaringClass().isInstance(target);
+  }
+
   /** Whether the target's class overrides this method. */
   public boolean isOverriddenBy(Object target) {
-    Method method = (Method) resolved();
-    return method.getDeclaringClass().isInstance(target) && !method.equals(find(target.getClass()));
+    return isMemberOf(target) && !resolved().equals(find(target.getClass()));
   }
 
   private AccessibleObject resolved() {

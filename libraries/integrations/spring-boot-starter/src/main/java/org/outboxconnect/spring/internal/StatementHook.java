@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
@@ -49,6 +50,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
 
   private final ConnectionHolder holder;
   private final ConnectionHandle original;
+  private final ConnectionHandle handle;
   private final Action action;
   private final int order =
       LOWEST_PRECEDENCE - TransactionSynchronizationManager.getSynchronizations().size();
@@ -61,9 +63,11 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     void before(Connection connection) throws SQLException;
   }
 
-  private StatementHook(ConnectionHolder holder, ConnectionHandle original, Action action) {
+  private StatementHook(
+      ConnectionHolder holder, ConnectionHandle original, ConnectionHandle handle, Action action) {
     this.holder = holder;
     this.original = original;
+    this.handle = handle;
     this.action = action;
   }
 
@@ -78,12 +82,23 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
+    install(manager, source, action, runsEarly, UnaryOperator.identity());
+  }
+
+  /** Installs the action, and passes all calls on to a view of the transaction's connection. */
+  public static void install(
+      PlatformTransactionManager manager,
+      DataSource source,
+      Action action,
+      boolean runsEarly,
+      UnaryOperator<ConnectionHandle> view) {
     if (!(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)
         || holder.getConnectionHandle() == null
         || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
-    StatementHook hook = new StatementHook(holder, holder.getConnectionHandle(), action);
+    ConnectionHandle original = holder.getConnectionHandle();
+    StatementHook hook = new StatementHook(holder, original, view.apply(original), action);
     SpringInternals.SET_CONNECTION.on(
         holder,
         Proxy.newProxyInstance(
@@ -107,7 +122,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
 
   private void fire() throws SQLException {
     if (!hasEnded) {
-      action.before(original.getConnection());
+      action.before(handle.getConnection());
     }
   }
 
@@ -122,9 +137,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
       // The proxy must equal the original connection. If it did not, Spring would treat the
       // connection as unrelated to the transaction, and close it.
       return arguments != null
-          && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
+          && (proxy == arguments[0] || handle.getConnection().equals(arguments[0]));
     } else if (name.equals("getTargetConnection")) {
-      return original.getConnection();
+      return handle.getConnection();
     } else if (name.equals("close") && hasEnded) {
       // Ignore a close() that a transaction callback calls after the transaction has ended. The
       // transaction manager closes the original connection itself.
@@ -133,7 +148,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
       fire();
     }
     try {
-      return method.invoke(original.getConnection(), arguments);
+      return method.invoke(handle.getConnection(), arguments);
     } catch (InvocationTargetException e) {
       throw e.getTargetException();
     }
@@ -213,7 +228,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
           // action would make that data source connect too early.
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) {
+              && !hook.handle.getConnection().isWrapperFor(ConnectionProxy.class)) {
             hook.fire();
           }
         } catch (SQLException broken) {

@@ -10,6 +10,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Tells the thread of an {@code @Async} method whether a transaction has called that method. A send
@@ -31,13 +32,36 @@ final class AsyncCalls implements BeanPostProcessor {
     AFTER_TRANSACTION
   }
 
-  private record Call(Thread thread, Caller caller) {}
+  /**
+   * A call of an {@code @Async} method.
+   *
+   * @param handover takes the method's events, if they belong to the caller's transaction
+   */
+  private record Call(Thread thread, Caller caller, @Nullable Handover<Runnable> handover) {}
 
   private static final String ATTRIBUTE = Call.class.getName();
-  private static final ThreadLocal<Caller> CALLER = ThreadLocal.withInitial(() -> Caller.UNRELATED);
+  private static final ThreadLocal<Call> CALL =
+      ThreadLocal.withInitial(() -> new Call(Thread.currentThread(), Caller.UNRELATED, null));
 
   static Caller caller() {
-    return CALLER.get();
+    return CALL.get().caller;
+  }
+
+  /** Leaves a write to the caller's transaction, and returns false if this thread must run it. */
+  static boolean handOver(Runnable write) {
+    Handover<Runnable> handover = CALL.get().handover;
+    return handover != null && handover.offer(write);
+  }
+
+  /**
+   * Ends the handover when the method commits a transaction of its own. Its later events may
+   * announce that commit, so the caller's rollback must not discard them.
+   */
+  static void noteOwnCommit() {
+    Call call = CALL.get();
+    if (call.handover != null) {
+      CALL.set(new Call(call.thread, call.caller, null));
+    }
   }
 
   @Override
@@ -59,31 +83,34 @@ final class AsyncCalls implements BeanPostProcessor {
   }
 
   private static @Nullable Object onCallingThread(MethodInvocation invocation) throws Throwable {
-    ((ProxyMethodInvocation) invocation)
-        .setUserAttribute(ATTRIBUTE, new Call(Thread.currentThread(), stateOfThisThread()));
+    ((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, callFromThisThread());
     return invocation.proceed();
   }
 
-  private static Caller stateOfThisThread() {
-    if (TransactionTracker.hasJustEnded()) {
-      return Caller.AFTER_TRANSACTION;
-    } else if (TransactionTracker.all().limit(1).anyMatch(each -> !each.execution.isReadOnly())) {
-      return Caller.IN_TRANSACTION;
+  private static Call callFromThisThread() {
+    Thread thread = Thread.currentThread();
+    Tracked innermost = TransactionTracker.innermost(_ -> true).orElse(null);
+    if (innermost != null && !innermost.isOpen()) {
+      return new Call(thread, Caller.AFTER_TRANSACTION, null);
+    } else if (innermost != null && !innermost.execution.isReadOnly()) {
+      boolean isSuspended = !TransactionSynchronizationManager.isActualTransactionActive();
+      return new Call(thread, Caller.IN_TRANSACTION, isSuspended ? null : innermost.handover);
     }
-    return caller();
+    return new Call(thread, caller(), CALL.get().handover);
   }
 
   private static @Nullable Object onNewThread(MethodInvocation invocation) throws Throwable {
-    Caller outer = caller();
     // An executor may run the method on the calling thread, where it joins the transaction.
-    if (((ProxyMethodInvocation) invocation).getUserAttribute(ATTRIBUTE) instanceof Call call
-        && !call.thread.equals(Thread.currentThread())) {
-      CALLER.set(call.caller);
+    if (!(((ProxyMethodInvocation) invocation).getUserAttribute(ATTRIBUTE) instanceof Call call)
+        || call.thread.equals(Thread.currentThread())) {
+      return invocation.proceed();
     }
+    Call outer = CALL.get();
+    CALL.set(call);
     try {
       return invocation.proceed();
     } finally {
-      CALLER.set(outer);
+      CALL.set(outer);
     }
   }
 }

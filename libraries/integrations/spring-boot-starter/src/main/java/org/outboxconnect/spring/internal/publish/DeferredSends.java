@@ -6,50 +6,93 @@ import org.outboxconnect.client.DeferredEvents;
 import org.outboxconnect.client.OutboxWriter;
 
 /**
- * Holds the Kafka sends of one Hibernate transaction until Hibernate has flushed at the commit.
- * That flush locks the rows that the transaction has changed, so two transactions that change one
- * entity write their events in the order in which they commit.
+ * Holds the events of one transaction until just before its commit. By then, the transaction has
+ * locked the rows that it changes, so two transactions that change one row write their events in
+ * the order in which they commit.
  */
 final class DeferredSends {
+  private enum Phase {
+    COLLECTING,
+    /** The statements on the connection are those that write the events. */
+    WRITING,
+    /** Further events are written at once. */
+    DIRECT
+  }
+
+  private Phase phase = Phase.COLLECTING;
   private @Nullable DeferredEvents events;
-  private Consumer<DeferredEvents> write = _ -> {};
-  private boolean isPastFlush;
+  private Consumer<JdbcOutbox.Action> onConnection = _ -> {};
   private @Nullable RuntimeException failure;
 
   /**
-   * Returns the list to which a send adds its event, or null if the flush is over.
+   * Returns the list to which a send adds its event, or null if it must be written at once.
    *
-   * @param write writes the list on the transaction's connection
+   * @param onConnection runs an action on the transaction's connection
    */
-  @Nullable DeferredEvents open(OutboxWriter writer, Consumer<DeferredEvents> write) {
-    if (events == null && !isPastFlush) {
+  @Nullable DeferredEvents open(OutboxWriter writer, Consumer<JdbcOutbox.Action> onConnection) {
+    if (events == null && phase == Phase.COLLECTING) {
       this.events = new DeferredEvents(writer);
-      this.write = write;
+      this.onConnection = onConnection;
     }
     return waiting();
   }
 
-  /** Returns the events that wait, or null if there are none. */
+  /** Returns the list that a further event must join in order not to overtake it, or null. */
   @Nullable DeferredEvents waiting() {
-    return isPastFlush ? null : events;
+    return phase == Phase.COLLECTING ? events : null;
+  }
+
+  boolean hasUnwritten() {
+    return events != null && events.hasUnwritten();
+  }
+
+  /** Writes the events that have waited so far. Later events wait again. */
+  void writeEarly() {
+    DeferredEvents waiting = waiting();
+    if (waiting != null) {
+      run(waiting::writeEarly, Phase.COLLECTING);
+    }
   }
 
   /**
-   * Writes the events that have waited. Later sends are written at once. After a failure, every
+   * Writes the events that have waited. Later events are written at once. After a failure, every
    * later call fails too, so the transaction cannot commit.
    */
   void write() {
     DeferredEvents waiting = waiting();
-    isPastFlush = true;
+    if (waiting != null) {
+      run(waiting::write, Phase.DIRECT);
+    } else if (failure != null) {
+      throw failure;
+    }
+    phase = Phase.DIRECT;
+  }
+
+  private void run(JdbcOutbox.Action write, Phase next) {
     if (failure != null) {
       throw failure;
-    } else if (waiting != null) {
-      try {
-        write.accept(waiting);
-      } catch (RuntimeException e) {
-        failure = e;
-        throw e;
-      }
+    }
+    phase = Phase.WRITING;
+    try {
+      onConnection.accept(write);
+    } catch (RuntimeException e) {
+      failure = e;
+      throw e;
+    } finally {
+      phase = next;
+    }
+  }
+
+  /** Whether the connection now runs the statements that write the events. */
+  boolean isWriting() {
+    return phase == Phase.WRITING;
+  }
+
+  /** Discards the waiting events of a transaction that the database has rolled back. */
+  void abandon(RuntimeException reason) {
+    if (hasUnwritten()) {
+      discardFrom(0);
+      failure = reason;
     }
   }
 
@@ -65,8 +108,10 @@ final class DeferredSends {
   }
 
   void close() {
+    phase = Phase.DIRECT;
     if (events != null) {
       events.close();
+      events = null;
     }
   }
 }

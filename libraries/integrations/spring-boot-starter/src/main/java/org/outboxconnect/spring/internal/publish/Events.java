@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.outboxconnect.client.OutboxEvent;
@@ -78,18 +77,6 @@ public final class Events {
 
   static List<UUID> ids(List<OutboxEvent> events) {
     return events.stream().map(OutboxEvent::id).toList();
-  }
-
-  /**
-   * Returns the refusal for an {@code @Async} method that a transaction has called, if this is one.
-   */
-  static Optional<IllegalTransactionStateException> otherThread() {
-    SendPlace place = SendPlace.OTHER_THREAD;
-    return AsyncCalls.caller() == AsyncCalls.Caller.IN_TRANSACTION
-        ? Optional.of(
-            new IllegalTransactionStateException(
-                "Cannot publish %s. [Hint: %s]".formatted(place.situation, place.hint)))
-        : Optional.empty();
   }
 
   static IllegalTransactionStateException noTransaction() {

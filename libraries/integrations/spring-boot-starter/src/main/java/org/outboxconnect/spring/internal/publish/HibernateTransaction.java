@@ -10,6 +10,7 @@ import org.hibernate.resource.transaction.spi.TransactionCoordinator;
 import org.hibernate.resource.transaction.spi.TransactionObserver;
 import org.hibernate.resource.transaction.spi.TransactionStatus;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceTransactionManager;
@@ -26,15 +27,18 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Hibernate on the class path.
  */
 final class HibernateTransaction implements TransactionObserver {
+  private final SessionImplementor session;
   private final TransactionCoordinator coordinator;
   private final LogicalConnectionImplementor connection;
   private final PhysicalJdbcTransaction physical;
   private final Runnable lastCheck;
   private final Runnable afterRollback;
+  private @Nullable HibernateConnection watched;
   boolean hasRolledBack;
 
   private HibernateTransaction(
       SessionImplementor session, Runnable lastCheck, Runnable afterRollback) {
+    this.session = session;
     this.coordinator = session.getTransactionCoordinator();
     this.connection = session.getJdbcCoordinator().getLogicalConnection();
     this.physical = connection.getPhysicalJdbcTransaction();
@@ -80,12 +84,30 @@ final class HibernateTransaction implements TransactionObserver {
     return connection.isPhysicallyConnected();
   }
 
+  /** Makes Hibernate and Spring's handle of its connection use a {@link WatchedConnection}. */
+  ConnectionHandle watch(ConnectionHandle handle, DeferredSends sends) {
+    HibernateConnection own =
+        new HibernateConnection(session, target -> WatchedConnection.of(target, sends));
+    watched = own;
+    return () -> {
+      own.connect();
+      return handle.getConnection();
+    };
+  }
+
+  boolean isWatched() {
+    return watched != null && watched.isReplaced();
+  }
+
   /**
    * Stops observing Hibernate's session. This is necessary because the session outlives the
    * transaction if the application uses {@code spring.jpa.open-in-view}.
    */
   void detach() {
     coordinator.removeObserver(this);
+    if (watched != null) {
+      watched.restore();
+    }
   }
 
   /**

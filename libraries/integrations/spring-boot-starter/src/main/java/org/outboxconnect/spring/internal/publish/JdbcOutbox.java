@@ -19,7 +19,6 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.client.UnsupportedPayloadException;
 import org.outboxconnect.client.internal.FollowUps;
-import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.sql.SqlMigrator;
@@ -31,7 +30,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Writes events on the connection of Spring's current JDBC or JPA transaction. */
-final class JdbcOutbox implements Outbox, RecordStore {
+final class JdbcOutbox implements RecordStore {
 
   private final DataSource dataSource;
   private final TransactionTracker tracker;
@@ -42,6 +41,11 @@ final class JdbcOutbox implements Outbox, RecordStore {
   private final boolean flushes;
   private final BiConsumer<String, String> committed;
   private final @Nullable ManagedRelay relay;
+
+  private enum Source {
+    PUBLISH,
+    SEND
+  }
 
   JdbcOutbox(
       DataSource dataSource,
@@ -70,14 +74,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
     if (FollowUps.drop(events.size())) {
       return Events.ids(converter.of(events));
     }
-    if (isTooLate()) {
-      List<OutboxEvent> late = converter.of(events);
-      outside.admit(late);
-      appendAlone(late);
-      return Events.ids(late);
+    if (mustStoreElsewhere()) {
+      return storeElsewhere(converter.of(events), outside);
     }
-    Tracked transaction =
-        transaction().orElseThrow(() -> Events.otherThread().orElseGet(Events::noTransaction));
+    Tracked transaction = transaction().orElseThrow(Events::noTransaction);
     if (flushes) {
       // Flush the pending JPA changes before writing the events. Outside PostgreSQL, and in a
       // replay, an aggregate's events keep their order only if its row is locked before the event
@@ -86,8 +86,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
     }
     List<OutboxEvent> batch = converter.of(events);
     outside.admitIfHandedOver(batch);
-    // An event must not overtake the sends that wait for the commit.
-    write(batch, transaction, transaction.sends.waiting());
+    write(batch, transaction, Source.PUBLISH);
     return Events.ids(batch);
   }
 
@@ -98,15 +97,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   @Override
   public void append(OutboxEvent event, Tracked transaction) {
-    // Let the send wait for JPA's flush at the commit, which locks the changed rows. Flushing here
-    // could fail, because an entity may be incomplete, or a flush may already be running. A writer
-    // that locks aggregates keeps the commit order without that wait.
-    DeferredEvents deferred =
-        transaction.isHibernate() && !writer.locksAggregates()
-            ? transaction.sends.open(
-                writer, all -> transaction.runOwn(() -> onConnection(dataSource, all::write)))
-            : null;
-    write(List.of(event), transaction, deferred);
+    write(List.of(event), transaction, Source.SEND);
   }
 
   @Override
@@ -181,11 +172,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(dataSource, same -> CurrentTransaction.jdbc(writer, () -> same).preventCommit());
   }
 
-  /** Writes the events at once, or adds them to {@code deferred} unless that is null. */
-  private void write(
-      List<OutboxEvent> batch, Tracked transaction, @Nullable DeferredEvents deferred) {
+  private void write(List<OutboxEvent> batch, Tracked transaction, Source source) {
     declareTopics(batch);
-    transaction.runOwn(() -> append(batch, transaction, deferred));
+    transaction.runOwn(() -> append(batch, transaction, source));
     Committed.of(batch, committed).forEach(transaction::onCommit);
   }
 
@@ -197,8 +186,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
     }
   }
 
-  private void append(
-      List<OutboxEvent> batch, Tracked transaction, @Nullable DeferredEvents deferred) {
+  private void append(List<OutboxEvent> batch, Tracked transaction, Source source) {
     onConnection(
         dataSource,
         connection -> {
@@ -213,6 +201,11 @@ final class JdbcOutbox implements Outbox, RecordStore {
             throw new IllegalTransactionStateException(
                 "Cannot publish: the transaction is read-only, so its other changes may not be saved. [Hint: publish in a read-write transaction]");
           }
+          DeferredEvents deferred =
+              waitsForCommit(connection, transaction, source)
+                  ? transaction.sends.open(
+                      writer, write -> transaction.runOwn(() -> run(write, connection)))
+                  : transaction.sends.waiting();
           Action append =
               deferred == null
                   ? same -> AggregateLocks.append(writer, same, batch, transaction)
@@ -234,6 +227,25 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   /**
+   * Whether the events should be written only just before the commit, when the transaction has
+   * locked the rows that it changes. The order of the outbox's rows is then the commit order.
+   *
+   * <p>On PostgreSQL, only replays depend on that order. There, only a send under Hibernate waits,
+   * because it cannot flush: an entity may be incomplete, or a flush may already be running. A
+   * writer that locks aggregates has the order anyway, and so has SQLite with its single writer.
+   */
+  private boolean waitsForCommit(Connection connection, Tracked transaction, Source source)
+      throws SQLException {
+    if (writer.locksAggregates()) {
+      return false;
+    } else if (SqlMigrator.supports(connection)) {
+      return transaction.isWatched()
+          && !connection.getMetaData().getDatabaseProductName().equals("SQLite");
+    }
+    return source == Source.SEND && transaction.isHibernate();
+  }
+
+  /**
    * Gives each transaction that begins after this call a {@link TransactionGuard}, which detects
    * that the database has rolled the transaction back without Spring's knowledge. Only databases
    * other than PostgreSQL need this guard.
@@ -252,6 +264,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {
+      // Set the mark before an event waits, because its savepoint would write that event.
+      guard.mark(connection);
       append.on(connection);
     } catch (InvalidEventException | PayloadStoreException nothingWasSent) {
       throw nothingWasSent;
@@ -270,11 +284,17 @@ final class JdbcOutbox implements Outbox, RecordStore {
   static void onConnection(DataSource dataSource, Action action) {
     Connection connection = DataSourceUtils.getConnection(dataSource);
     try {
+      run(action, connection);
+    } finally {
+      DataSourceUtils.releaseConnection(connection, dataSource);
+    }
+  }
+
+  private static void run(Action action, Connection connection) {
+    try {
       action.on(connection);
     } catch (SQLException e) {
       throw translate(e);
-    } finally {
-      DataSourceUtils.releaseConnection(connection, dataSource);
     }
   }
 

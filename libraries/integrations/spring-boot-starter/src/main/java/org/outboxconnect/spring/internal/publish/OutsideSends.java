@@ -90,7 +90,7 @@ final class OutsideSends {
               site,
               topic,
               place,
-              "so the record is stored separately, which is a dual write. This call site is logged once"));
+              "so the record can commit separately, which is a dual write. This call site is logged once"));
     }
   }
 

@@ -2,14 +2,16 @@ package org.outboxconnect.spring.internal.publish;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.spring.Outbox;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The operations of an outbox that {@link SpringTransaction} needs in order to store the
  * application's Kafka sends as events.
  */
-interface RecordStore {
+interface RecordStore extends Outbox {
   /** Returns the current thread's open transaction on the outbox's database, if there is one. */
   Optional<Tracked> transaction();
 
@@ -21,14 +23,35 @@ interface RecordStore {
   }
 
   /**
-   * Whether the caller follows a commit or rollback, and has no new transaction to write in. Its
-   * events must then be stored separately, because Spring would only log a refusal.
+   * Whether {@code publish} has no transaction to write in, and must not refuse either. It may
+   * refuse only if that rolls back the caller's change, or if someone gets the exception.
    */
-  default boolean isTooLate() {
-    boolean followsEnd =
-        AsyncCalls.caller() == AsyncCalls.Caller.AFTER_TRANSACTION
-            || !TransactionTracker.all().allMatch(Tracked::isOpen);
-    return followsEnd && writableTransaction().isEmpty();
+  default boolean mustStoreElsewhere() {
+    if (writableTransaction().isPresent()) {
+      return false;
+    }
+    boolean rollsBack =
+        TransactionSynchronizationManager.isActualTransactionActive()
+            && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+            && TransactionTracker.all().allMatch(Tracked::isOpen);
+    return AsyncCalls.caller() != AsyncCalls.Caller.UNRELATED
+        || !(rollsBack || OutsideSends.isSafeToRefuse());
+  }
+
+  /**
+   * Stores events in the transaction that has called this {@code @Async} method, or else
+   * separately. Both count as a dual write, because it is a race which of the two happens.
+   */
+  default List<UUID> storeElsewhere(List<OutboxEvent> events, OutsideSends outside) {
+    outside.admit(events);
+    Runnable write =
+        () ->
+            writableTransaction()
+                .ifPresentOrElse(_ -> publishAll(events), () -> appendAlone(events));
+    if (!AsyncCalls.handOver(write)) {
+      appendAlone(events);
+    }
+    return Events.ids(events);
   }
 
   /**

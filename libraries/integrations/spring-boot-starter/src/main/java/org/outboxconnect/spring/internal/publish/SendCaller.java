@@ -10,16 +10,18 @@ import org.outboxconnect.client.internal.CallSites;
  *
  * <p>A send outside a transaction usually follows a change that has already committed. If the send
  * fails and its exception is only logged, the event is lost. So the answer is yes only if the stack
- * proves it: the application has called a {@code KafkaTemplate}, and the exception can travel from
- * there to a <i>receiver</i>. A receiver is the client of a request, a test, or the program's main
- * method.
+ * proves it: the application has called a {@code KafkaTemplate} or {@code Outbox}, and the
+ * exception can travel from there to a <i>receiver</i>. A receiver is the client of a request, a
+ * test, or the program's main method.
  */
 final class SendCaller {
   /**
-   * The method that throws a failed send's exception. A plain producer puts the exception only into
-   * a future, which its caller may ignore.
+   * Matches the methods that throw a failed send's exception. A plain producer puts the exception
+   * only into a future, which its caller may ignore.
    */
-  private static final String TEMPLATE = "org.springframework.kafka.core.KafkaTemplate.doSend";
+  private static final Pattern SENDER =
+      Pattern.compile(
+          "org\\.springframework\\.kafka\\.core\\.KafkaTemplate\\.doSend|org\\.outboxconnect\\..*\\.(Jdbc|SpringDataMongo)Outbox\\.publishAll");
 
   private static final Pattern RECEIVER =
       Pattern.compile("(jakarta\\.servlet\\.|io\\.grpc\\.stub\\.ServerCalls|org\\.junit\\.).*");
@@ -49,7 +51,8 @@ final class SendCaller {
   static boolean getsException() {
     List<StackFrame> callers =
         StackWalker.getInstance()
-            .walk(frames -> frames.dropWhile(frame -> !nameOf(frame).equals(TEMPLATE)).toList());
+            .walk(frames ->
+                frames.dropWhile(frame -> !SENDER.matcher(nameOf(frame)).matches()).toList());
     boolean isFromApplication = false;
     for (StackFrame frame : callers) {
       if (BARRIER.matcher(nameOf(frame)).matches()) {

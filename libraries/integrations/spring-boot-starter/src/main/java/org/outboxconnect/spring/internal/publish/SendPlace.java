@@ -21,8 +21,7 @@ enum SendPlace {
       "that suits a failure notice; to declare it, send in a method with @Transactional(propagation = REQUIRES_NEW)"),
   AFTER_END(
       "after its transaction has ended",
-      "send inside the transaction; in a @TransactionalEventListener, use phase BEFORE_COMMIT."
-          + " That phase never runs for an event that an entity callback or another BEFORE_COMMIT listener raises, so use @EventListener for those"),
+      "send inside the transaction; in a @TransactionalEventListener, use phase BEFORE_COMMIT"),
   AFTER_REACTIVE_END(
       "after its transaction has ended", "return the Mono as a part of the transaction's chain"),
   READ_ONLY("in a read-only transaction", "remove readOnly from @Transactional"),

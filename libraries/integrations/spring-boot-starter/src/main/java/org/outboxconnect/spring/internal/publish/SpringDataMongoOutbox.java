@@ -20,14 +20,13 @@ import java.util.function.Function;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.internal.FollowUps;
 import org.outboxconnect.mongodb.MongoOutbox;
-import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Writes events to a MongoDB outbox, in Spring Data MongoDB's current transaction. */
-final class SpringDataMongoOutbox implements Outbox, RecordStore {
+final class SpringDataMongoOutbox implements RecordStore {
 
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoOutbox> create;
@@ -64,16 +63,10 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
     if (FollowUps.drop(events.size())) {
       return Events.ids(converter.of(events));
     }
-    if (isTooLate()) {
-      List<OutboxEvent> late = converter.of(events);
-      outside.admit(late);
-      appendAlone(late);
-      return Events.ids(late);
+    if (mustStoreElsewhere()) {
+      return storeElsewhere(converter.of(events), outside);
     }
-    Tracked transaction =
-        transaction()
-            .orElseThrow(
-                () -> Events.otherThread().orElseGet(SpringDataMongoOutbox::noTransaction));
+    Tracked transaction = transaction().orElseThrow(SpringDataMongoOutbox::noTransaction);
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalTransactionStateException(
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");

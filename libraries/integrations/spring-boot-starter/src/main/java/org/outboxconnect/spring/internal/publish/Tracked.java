@@ -1,7 +1,9 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -16,7 +18,10 @@ import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.StatementHook;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
@@ -48,6 +53,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionGuard guard = new TransactionGuard();
   final DeferredSends sends = new DeferredSends();
 
+  /** The writes of the events that this transaction's {@code @Async} methods have published. */
+  final Handover<Runnable> handover = new Handover<>();
+
   /**
    * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates}
    * is set. Each lock is held by this transaction, or by a suspended outer transaction. An element
@@ -72,6 +80,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private final @Nullable HibernateTransaction hibernate;
   private @Nullable DataSource guarded;
   private @Nullable RouteGuard route;
+  private @Nullable Connection watched; // the WatchedConnection of a JDBC transaction
+  private @Nullable BeforeCommitListeners listeners; // null until the commit begins
 
   /**
    * The resources, such as connection holders, that Spring has bound to the thread for this
@@ -120,8 +130,30 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void guardStatements(DataSource dataSource) {
     if (owns(TransactionSynchronizationManager.getResource(dataSource))) {
       guarded = dataSource;
-      StatementHook.install(manager, dataSource, guard::mark, true);
+      StatementHook.install(manager, dataSource, guard::mark, true, this::watch);
     }
+  }
+
+  /**
+   * Puts a {@link WatchedConnection} in front of the transaction's connection. That is of no use if
+   * another JPA provider, or the JPA transaction around this one, can bypass it.
+   */
+  private ConnectionHandle watch(ConnectionHandle handle) {
+    if (hibernate != null) {
+      return hibernate.watch(handle, sends);
+    } else if (manager instanceof DataSourceTransactionManager
+        && TransactionTracker.all()
+            .filter(other -> !other.equals(this) && other.isOpen())
+            .allMatch(other -> Collections.disjoint(resources, other.resources))) {
+      watched = WatchedConnection.of(handle.getConnection(), sends);
+      return new SimpleConnectionHandle(watched);
+    }
+    return handle;
+  }
+
+  /** Whether a {@link WatchedConnection} sees all calls on the transaction's connection. */
+  boolean isWatched() {
+    return hibernate == null ? watched != null : hibernate.isWatched();
   }
 
   void guardRoute(DataSource lazy) {
@@ -238,16 +270,38 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return hibernate != null;
   }
 
-  /** Writes the sends that have waited for the flush, and runs the last check. */
   private void afterHibernateFlush() {
+    runSkippedListeners(((TransactionStatus) execution)::flush);
+    writeWaiting();
+    check();
+  }
+
+  private void runSkippedListeners(Runnable flush) {
+    try {
+      if (listeners != null) {
+        listeners.runSkipped(execution.isReadOnly(), flush);
+      }
+    } catch (RuntimeException e) {
+      throw refuse(e);
+    }
+  }
+
+  /** Writes the events that have waited for the transaction's last statement. */
+  private void writeWaiting() {
     try {
       if (!isMissingEvent()) {
+        writeHandedOver();
         sends.write();
       }
     } catch (RuntimeException e) {
       throw refuse(e);
     }
-    check();
+  }
+
+  private void writeHandedOver() {
+    for (Runnable write = handover.poll(); write != null; write = handover.poll()) {
+      write.run();
+    }
   }
 
   /**
@@ -269,8 +323,12 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
    * flush. In that case, {@link HibernateTransaction} calls {@link #check} after the flush.
    */
   void beforeManagerCommits() {
+    runSkippedListeners(() -> {});
     flushing = true;
-    isPastLastCheck = hibernate == null;
+    if (hibernate == null) {
+      writeWaiting();
+      isPastLastCheck = true;
+    }
     // A TransactionGuard can verify its mark only once, so it has to do that after the
     // transaction's last statement. Hibernate's flush can still run statements after this method.
     // So if the transaction has both Hibernate and a guard, leave the last check to
@@ -361,6 +419,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     }
   }
 
+  @Override
+  public void beforeCommit(boolean readOnly) {
+    listeners = new BeforeCommitListeners();
+  }
+
   /**
    * Notes that Spring is about to commit or roll back, and whether a participant has failed.
    *
@@ -387,6 +450,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       // the rollback.
       throw TransactionGuard.missingEvent();
     }
+    if (!execution.isReadOnly()) {
+      AsyncCalls.noteOwnCommit();
+    }
     if (wakeUp != null && !afterCommit.isEmpty()) {
       wakeUp.run();
     }
@@ -400,15 +466,18 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public void afterCompletion(int status) {
     outcome = status;
+    boolean isIncomplete = status != STATUS_COMMITTED && (lacksEvent || sends.hasUnwritten());
     sends.close();
     if (warnings != null && hasRolledBack()) {
       warnings.afterRollback(hasFailed && !lacksEvent);
     }
     if (hibernate != null) {
       hibernate.detach();
-    } else if (lacksEvent && status != STATUS_COMMITTED) {
+    } else if (isIncomplete) {
       DataSources.of(manager).ifPresent(this::rollBack);
     }
+    handover.close(hasRolledBack() || isIncomplete);
+    writeHandedOver();
   }
 
   /**

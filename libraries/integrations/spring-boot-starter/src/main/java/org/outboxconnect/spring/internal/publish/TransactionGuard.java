@@ -58,13 +58,17 @@ final class TransactionGuard {
     if (hasFailed) {
       throw missingEvent();
     } else if (mark != null && !mark.isIntact()) {
-      throw new UnexpectedRollbackException(
-          "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
+      throw endedEarly();
     }
     // Checking the mark can remove it, because the check releases the savepoint. A second call of
     // this method would then conclude that the transaction has ended. To prevent that, use a mark
     // that is always intact from here on.
     mark = () -> true;
+  }
+
+  static UnexpectedRollbackException endedEarly() {
+    return new UnexpectedRollbackException(
+        "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
   }
 
   static UnexpectedRollbackException missingEvent() {

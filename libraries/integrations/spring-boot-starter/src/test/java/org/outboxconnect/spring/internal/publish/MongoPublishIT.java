@@ -3,7 +3,9 @@ package org.outboxconnect.spring.internal.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.bson.Document;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,10 +19,17 @@ import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfigur
 import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.data.mongodb.core.MongoTemplate;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.event.TransactionPhase;
+import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -36,10 +45,30 @@ class MongoPublishIT {
     MongoPublishAutoConfiguration.class,
     PublishAutoConfiguration.class
   })
+  @EnableAsync
+  @EnableTransactionManagement
+  @Import(Listeners.class)
   static class App {
     @Bean
     MongoTransactionManager transactionManager(MongoDatabaseFactory databases) {
       return new MongoTransactionManager(databases);
+    }
+  }
+
+  record BeforeCommit(Runnable work) {}
+
+  record Elsewhere(Runnable work) {}
+
+  static class Listeners {
+    @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
+    public void on(BeforeCommit event) {
+      event.work.run();
+    }
+
+    @Async
+    @EventListener
+    public void on(Elsewhere event) {
+      event.work.run();
     }
   }
 
@@ -74,6 +103,15 @@ class MongoPublishIT {
                 }
               }));
 
+      Runnable nested = () -> outbox.publish(OutboxEvent.of("order", "nested", "Placed", "{}"));
+      FutureTask<?> async =
+          new FutureTask<>(() -> outbox.publish(OutboxEvent.of("order", "async", "Placed", "{}")));
+      transactions.executeWithoutResult(transaction -> {
+        app.publishEvent(new BeforeCommit(() -> app.publishEvent(new BeforeCommit(nested))));
+        app.publishEvent(new Elsewhere(async));
+        assertThat(async).succeedsWithin(Duration.ofSeconds(30));
+      });
+
       assertThatThrownBy(
               () -> outbox.publish(OutboxEvent.of("order", "outside", "OrderPlaced", "{}")))
           .isInstanceOf(IllegalTransactionStateException.class);
@@ -83,7 +121,7 @@ class MongoPublishIT {
                   readOnly -> outbox.publish(OutboxEvent.of("order", "read", "OrderRead", "{}"))))
           .hasMessageContaining("read-only");
       assertThat(mongo.getCollection("outbox").distinct("aggregate_id", String.class))
-          .containsExactlyInAnyOrder("committed", "late");
+          .containsExactlyInAnyOrder("committed", "late", "nested", "async");
       assertThat(mongo.getCollection("orders").distinct("_id", String.class))
           .containsExactly("committed");
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -16,10 +17,15 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.ReactiveOutbox;
+import org.outboxconnect.spring.it.LatestBootOnly;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.spring.it.reactive.ReactiveDatabase;
 import org.outboxconnect.stack.process.Wait;
+import org.outboxconnect.stack.sql.SqlDatabaseServer;
+import org.outboxconnect.stack.sql.SqlProduct;
+import org.outboxconnect.testing.RequiredTool;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.core.KafkaTemplate;
@@ -46,23 +52,60 @@ class JdbcAndR2dbcOrderIT {
   static class Empty {}
 
   @Test
+  void should_publish_the_last_commit_last_with_jdbc_template_on_postgresql() {
+    Servers.Database database = Servers.newDatabase();
+    changeWithJdbcTemplate(database.properties());
+    assertOvertaken(new JdbcTemplate(database.dataSource()));
+  }
+
+  @Test
+  @RequiredTool("mysqld")
+  void should_publish_the_last_commit_last_with_jdbc_template_on_mysql() throws Exception {
+    changeWithJdbcTemplate(Servers.newMySqlDatabase());
+  }
+
+  @Test
+  @LatestBootOnly
+  @RequiredTool("mariadbd")
+  void should_publish_the_last_commit_last_with_jdbc_template_on_mariadb() throws Exception {
+    try (SqlDatabaseServer mariadb = SqlDatabaseServer.start(SqlProduct.MARIADB)) {
+      mariadb.createDatabase("shop");
+      changeWithJdbcTemplate(
+          Map.of(
+              "spring.datasource.url", mariadb.jdbcUrl("shop"),
+              "spring.datasource.username", SqlDatabaseServer.USER,
+              "spring.datasource.password", SqlDatabaseServer.PASSWORD));
+    }
+  }
+
+  @Test
+  void should_publish_the_last_commit_last_with_jdbc_template_on_h2() {
+    changeWithJdbcTemplate(Map.of("spring.datasource.url", "jdbc:h2:mem:" + aggregate));
+  }
+
+  /** Half of the orders use a {@code KafkaTemplate}, and the others {@code Outbox.publish}. */
   @SuppressWarnings("unchecked")
-  void should_publish_the_last_commit_last_with_jdbc_template_and_kafka_template() {
-    Map<String, Object> properties = Servers.newDatabase().properties();
+  private void changeWithJdbcTemplate(Map<String, Object> database) {
+    Map<String, Object> properties = new HashMap<>(database);
     properties.put("outbox.kafka.topics", topic);
     try (ConfigurableApplicationContext app = start(properties)) {
       JdbcTemplate jdbc = app.getBean(JdbcTemplate.class);
       KafkaTemplate<String, String> kafka = app.getBean(KafkaTemplate.class);
+      Outbox outbox = app.getBean(Outbox.class);
       TransactionTemplate transactions = app.getBean(TransactionTemplate.class);
       createOrders(jdbc);
       String update = "UPDATE orders SET state = ? WHERE id = ?";
 
       for (String order : ORDERS) {
+        Consumer<String> send =
+            ORDERS.indexOf(order) % 2 == 0
+                ? state -> kafka.send(topic, order, state).join()
+                : state -> outbox.publish(OutboxEvent.of(aggregate, order, "Changed", state));
         transactions.executeWithoutResult(slow -> {
-          kafka.send(topic, order, LAST).join();
+          send.accept(LAST);
           CompletableFuture.runAsync(() ->
                   transactions.executeWithoutResult(fast -> {
-                    kafka.send(topic, order, FIRST).join();
+                    send.accept(FIRST);
                     jdbc.update(update, FIRST, order);
                   }))
               .join();
@@ -79,6 +122,7 @@ class JdbcAndR2dbcOrderIT {
     ReactiveDatabase database = ReactiveDatabase.create();
     try (ConfigurableApplicationContext app = start(database.properties())) {
       createOrders(database.jdbc());
+      database.jdbc().execute("GRANT ALL ON orders TO PUBLIC");
 
       for (String order : ORDERS) {
         // The future has no context, so it runs outside the slow transaction.
@@ -87,6 +131,7 @@ class JdbcAndR2dbcOrderIT {
       }
 
       assertCommitOrder(database.jdbc());
+      assertOvertaken(database.jdbc());
     }
   }
 
@@ -115,9 +160,8 @@ class JdbcAndR2dbcOrderIT {
   }
 
   private static void createOrders(JdbcTemplate jdbc) {
-    jdbc.execute(
-        "CREATE TABLE orders (id text PRIMARY KEY, state text); GRANT ALL ON orders TO PUBLIC");
-    jdbc.update("INSERT INTO orders SELECT 'o-' || generate_series(0, ?)", ORDERS.size() - 1);
+    jdbc.execute("CREATE TABLE orders (id VARCHAR(9) PRIMARY KEY, state VARCHAR(9))");
+    jdbc.execute("INSERT INTO orders (id) VALUES ('%s')".formatted(String.join("'), ('", ORDERS)));
   }
 
   private void assertCommitOrder(JdbcTemplate jdbc) {
@@ -129,6 +173,9 @@ class JdbcAndR2dbcOrderIT {
                 .count())
         .as("orders whose records are not in the order of their commits")
         .isZero();
+  }
+
+  private static void assertOvertaken(JdbcTemplate jdbc) {
     assertThat(jdbc.queryForObject("SELECT count(first_position) FROM outbox", Integer.class))
         .as("rows that were overtaken by a pending one")
         .isPositive();

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.DuplicateEventException;
 import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.testing.RequiredTool;
@@ -50,6 +51,7 @@ class JpaOrderIT {
   void should_publish_the_last_committed_state_last_on_mysql() throws Exception {
     try (TicketService mysql = new TicketService(Servers.newMySqlDatabase())) {
       assertCommitOrder(mysql);
+      assertWriterFollowsSends(mysql);
     }
   }
 
@@ -93,6 +95,32 @@ class JpaOrderIT {
   }
 
   @Test
+  void should_write_the_waiting_sends_before_an_event_of_the_writer_bean() {
+    assertWriterFollowsSends(app);
+  }
+
+  private static void assertWriterFollowsSends(TicketService service) {
+    service.inTransaction(() -> {
+      service.send("key", "1");
+      append(service, "2");
+      service.send("key", "3");
+      service.jdbc.execute("SAVEPOINT item");
+      service.send("key", "undone");
+      append(service, "0");
+      service.jdbc.execute("ROLLBACK TO SAVEPOINT item");
+      service.send("key", "4");
+    });
+
+    assertThat(service.arrivedValues()).containsExactly("1", "2", "3", "4");
+  }
+
+  private static void append(TicketService service, String value) {
+    OutboxWriter writer = service.context.getBean(OutboxWriter.class);
+    OutboxEvent event = OutboxEvent.of(service.aggregate, "key", "Changed", value);
+    service.entities.unwrap(Session.class).doWork(connection -> writer.append(connection, event));
+  }
+
+  @Test
   void should_send_from_entity_callbacks_during_each_flush() {
     app.inTransaction(() -> {
       Ticket ticket = app.tickets.saveAndFlush(new Ticket("callbacks", "new"));
@@ -128,7 +156,9 @@ class JpaOrderIT {
 
     app.inTransaction(() -> {
       long before = liveBytes();
-      numbers.forEach(number -> app.send("key", number + padding));
+      numbers.subList(0, 5_000).forEach(number -> app.send("key", number + padding));
+      append(app, "5000");
+      numbers.subList(5_001, numbers.size()).forEach(number -> app.send("key", number + padding));
       assertThat(liveBytes() - before).isLessThan(20_000_000);
     });
 

@@ -42,7 +42,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.RowCallbackHandler;
-import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.KafkaMessageListenerContainer;
 import org.springframework.kafka.listener.MessageListener;
@@ -332,27 +331,23 @@ class SendsInTransactionsIT {
   }
 
   @Test
-  @LatestBootOnly
-  void should_advise_a_listener_that_runs_for_the_event_of_an_entity_callback(CapturedOutput log) {
-    for (Sender app : postgres()) {
-      Runnable callback =
-          () -> {
-            app.context.publishEvent(new Sender.BeforeCommit(() -> app.send("too late")));
-            app.context.publishEvent(new Sender.AtOnce(() -> app.send("advised")));
-          };
-      app.phases.choose(Phase.AFTER_COMMIT, () -> app.template.send(app.topic, "key", "w").join());
+  void should_run_a_listener_for_the_event_of_an_entity_callback_at_the_commit() {
+    Sender app = postgres().get(1);
+    Runnable listener =
+        () -> {
+          app.entities.persist(new Note("of the listener", () -> app.send("third")));
+          app.send("second");
+        };
+    Runnable callback =
+        () -> {
+          app.context.publishEvent(new Sender.BeforeCommit(listener));
+          app.context.publishEvent(new Sender.AtOnce(() -> app.send("first")));
+        };
 
-      inTransaction(
-          app,
-          "jpa",
-          () -> {
-            app.phases.joinSpring();
-            app.entities.persist(new Note("raises", callback));
-          });
+    inTransaction(app, "jpa", () -> app.entities.persist(new Note("raises", callback)));
 
-      assertThat(app.arrived()).containsExactly("advised", "w");
-    }
-    assertThat(log.getAll()).contains("never runs for an event that an entity callback");
+    assertThat(app.arrived()).containsExactly("first", "second", "third");
+    assertThat(app.hasRow("of the listener")).isTrue();
   }
 
   @Test
@@ -531,7 +526,7 @@ class SendsInTransactionsIT {
   @Test
   @LatestBootOnly
   @RequiredTool("mysqld")
-  void should_explain_a_send_on_a_connection_that_streams() throws Exception {
+  void should_send_on_a_connection_that_streams() throws Exception {
     for (Sender app : mysql()) {
       JdbcTemplate streaming = new JdbcTemplate(app.jdbc.getDataSource());
       streaming.setFetchSize(Integer.MIN_VALUE);
@@ -546,12 +541,8 @@ class SendsInTransactionsIT {
       supports.executeWithoutResult(status -> export.run());
       assertThat(app.arrived()).containsExactly("a", "b");
 
-      Throwable thrown = catchThrowable(() -> inTransaction(app, "jdbc", export));
-      if (app.hasStarter) { // with a closed connection, the rollback's exception would replace it
-        assertThat(thrown).isInstanceOf(KafkaException.class);
-        assertThat(thrown).hasStackTraceContaining("useCursorFetch=true");
-      }
-      assertThat(app.arrived()).hasSize(app.hasStarter ? 0 : 2);
+      inTransaction(app, "jdbc", export);
+      assertThat(app.arrived()).containsExactly("a", "b");
     }
   }
 

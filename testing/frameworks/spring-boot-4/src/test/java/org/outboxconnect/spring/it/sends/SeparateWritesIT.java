@@ -30,6 +30,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.core.task.SyncTaskExecutor;
 import org.springframework.core.task.TaskExecutor;
@@ -39,9 +40,11 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -67,6 +70,10 @@ class SeparateWritesIT {
 
   record CommittedReadOnly(Runnable work) {}
 
+  record Elsewhere(Runnable work) {}
+
+  record BeforeCommit(Runnable work) {}
+
   @EnableAsync
   @Import(Service.class)
   static class Application {
@@ -82,6 +89,17 @@ class SeparateWritesIT {
   }
 
   static class Service {
+    @Async
+    @EventListener
+    public void on(Elsewhere event) {
+      event.work.run();
+    }
+
+    @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
+    public void on(BeforeCommit event) {
+      event.work.run();
+    }
+
     @TransactionalEventListener
     public void on(Committed event) {
       event.work.run();
@@ -156,8 +174,7 @@ class SeparateWritesIT {
     "jdbc, append"
   })
   void should_store_and_count_the_events_of_a_default_listener(String manager, String way) {
-    TransactionTemplate transactions =
-        manager.equals("jpa") ? transactions() : new TransactionTemplate(jdbcManager);
+    TransactionTemplate transactions = transactions(manager);
 
     for (int order = 0; order < 10; order++) {
       transactions.executeWithoutResult(_ -> app.publishEvent(new Committed(() -> write(way))));
@@ -226,13 +243,115 @@ class SeparateWritesIT {
     assertThat(log).contains("on another thread", "into the caller's transaction");
   }
 
+  @ParameterizedTest
+  @CsvSource({"jpa", "jdbc"})
+  void should_store_the_events_of_an_async_event_listener(String manager) {
+    for (int order = 0; order < 10; order++) {
+      transactions(manager)
+          .executeWithoutResult(_ -> app.publishEvent(new Elsewhere(() -> write("publish"))));
+    }
+
+    await().untilAsserted(() -> assertThat(stored()).isEqualTo(10));
+    assertThat(counted()).isEqualTo(10);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void should_store_the_event_of_an_async_method_only_if_its_caller_commits(
+      boolean commits, boolean publishesFirst) {
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    Runnable work =
+        () -> {
+          turn.join();
+          write("publish");
+        };
+
+    CompletableFuture<Void> call =
+        transactions()
+            .execute(status -> {
+              CompletableFuture<Void> running = service.async(work);
+              if (publishesFirst) {
+                turn.complete(null);
+                running.join();
+                assertThat(stored()).isZero();
+              }
+              if (!commits) {
+                status.setRollbackOnly();
+              }
+              return running;
+            });
+    turn.complete(null);
+    call.join();
+
+    assertThat(stored()).isEqualTo(commits ? 1 : 0);
+  }
+
   @Test
-  void should_refuse_publish_on_another_thread_while_the_caller_can_roll_back() {
-    assertThatThrownBy(() ->
-            transactions().executeWithoutResult(_ -> service.async(() -> write("publish")).join()))
-        .hasMessageContainingAll("on another thread", "into the caller's transaction");
+  void should_store_the_event_of_an_async_method_that_has_committed_a_change_of_its_own() {
+    Runnable work =
+        () -> {
+          transactions().executeWithoutResult(_ -> {});
+          write("publish");
+        };
+
+    transactions()
+        .executeWithoutResult(status -> {
+          service.async(work).join();
+          status.setRollbackOnly();
+        });
+
+    assertThat(stored()).isOne();
+  }
+
+  @Test
+  void should_store_an_event_without_a_transaction_if_nobody_would_get_the_refusal() {
+    app.publishEvent(new Elsewhere(() -> write("publish")));
+    new Thread(() -> write("publishEvent")).start();
+
+    await().untilAsserted(() -> assertThat(stored()).isEqualTo(2));
+    assertThat(counted()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"jpa, publish", "jpa, send", "jdbc, publish"})
+  void should_run_a_before_commit_listener_whose_event_another_one_raises(
+      String manager, String way) {
+    for (int order = 0; order < 10; order++) {
+      transactions(manager)
+          .executeWithoutResult(
+              _ -> beforeCommit(() -> beforeCommit(() -> beforeCommit(() -> write(way)))));
+    }
+
+    assertThat(stored()).isEqualTo(10);
+    assertThat(counted()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"jpa", "jdbc"})
+  void should_fail_the_commit_when_such_a_listener_fails_or_never_ends(String manager) {
+    Runnable failing =
+        () -> {
+          write("publish");
+          throw new IllegalTransactionStateException("failed");
+        };
+    TransactionTemplate transactions = transactions(manager);
+
+    assertThatThrownBy(
+            () -> transactions.executeWithoutResult(_ -> beforeCommit(() -> beforeCommit(failing))))
+        .isInstanceOf(IllegalTransactionStateException.class)
+        .hasMessage("failed");
+    assertThatThrownBy(() -> transactions.executeWithoutResult(_ -> raiseForever()))
+        .hasMessageContaining("keep raising events");
 
     assertThat(stored()).isZero();
+  }
+
+  private static void raiseForever() {
+    beforeCommit(SeparateWritesIT::raiseForever);
+  }
+
+  private static void beforeCommit(Runnable work) {
+    app.publishEvent(new BeforeCommit(work));
   }
 
   @Test
@@ -270,6 +389,10 @@ class SeparateWritesIT {
 
   private static TransactionTemplate transactions() {
     return app.getBean(TransactionTemplate.class);
+  }
+
+  private static TransactionTemplate transactions(String manager) {
+    return manager.equals("jpa") ? transactions() : new TransactionTemplate(jdbcManager);
   }
 
   private static int stored() {

@@ -193,12 +193,18 @@ class OtherDatabasesIT {
     assertThatThrownBy(() ->
             transactions.executeWithoutResult(status -> {
               entities.find(Account.class, 1).balance = 5;
-              assertThatThrownBy(() -> outbox.publish(event))
+              outbox.publish(event);
+              assertThatThrownBy(() -> jdbc.execute("SAVEPOINT writes_the_event"))
                   .isInstanceOf(DuplicateEventException.class);
-              assertThat(status.isRollbackOnly()).isTrue();
               entities.find(Account.class, 2).balance = 5;
             }))
-        .isInstanceOf(UnexpectedRollbackException.class);
+        .isInstanceOf(DuplicateEventException.class);
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(status -> {
+              entities.find(Account.class, 1).balance = 5;
+              outbox.publish(event);
+            }))
+        .isInstanceOf(DuplicateEventException.class);
     assertThat(jdbc.queryForList("SELECT balance FROM account", Integer.class)).containsOnly(0);
   }
 }
