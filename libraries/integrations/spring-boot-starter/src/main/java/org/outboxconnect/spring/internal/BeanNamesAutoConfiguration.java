@@ -48,6 +48,7 @@ public final class BeanNamesAutoConfiguration {
           inboxTracing inboxTransactionRunner mongoOutbox outbox outboxClientFactoryCustomizer
           outboxUnsafeListeners outboxAsyncCalls outboxLateAppends outboxLateListeners
           outboxListedTopicsCheck outboxOutsideSends
+          outboxPlainListenerFactory outboxTransactionalListenerFactory
           outboxCurrentTransaction outboxEventForwarder outboxHealthIndicator outboxHookCheck
           outboxHousekeeping outboxIdempotentCheck outboxIdempotentListeners outboxJsonCodec
           outboxMigrations outboxProducerChecks outboxProducerHooks outboxRelay outboxRelayConnection

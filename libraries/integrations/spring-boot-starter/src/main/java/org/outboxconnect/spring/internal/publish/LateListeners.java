@@ -16,11 +16,6 @@ import org.springframework.transaction.event.TransactionalApplicationListener.Sy
  */
 final class LateListeners
     implements ApplicationListener<ContextRefreshedEvent>, SynchronizationCallback {
-  private static final ThreadLocal<Boolean> IS_RUNNING = ThreadLocal.withInitial(() -> false);
-
-  static boolean isRunning() {
-    return IS_RUNNING.get();
-  }
 
   @Override
   public void onApplicationEvent(ContextRefreshedEvent event) {
@@ -36,11 +31,11 @@ final class LateListeners
 
   @Override
   public void preProcessEvent(ApplicationEvent event) {
-    IS_RUNNING.set(true);
+    ListenerCall.setCurrent(ListenerCall.DETACHED);
   }
 
   @Override
   public void postProcessEvent(ApplicationEvent event, @Nullable Throwable failure) {
-    IS_RUNNING.remove();
+    ListenerCall.setCurrent(null);
   }
 }

@@ -16,6 +16,7 @@ import org.outboxconnect.spring.internal.KafkaSendProperties;
 import org.outboxconnect.spring.internal.MeterNames;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.PayloadStoreProperties;
+import org.outboxconnect.spring.internal.SpringInternals;
 import org.outboxconnect.spring.internal.UnknownProperties;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.operations.RelayReminder;
@@ -32,6 +33,7 @@ import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.EventListenerFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -53,6 +55,7 @@ public final class PublishAutoConfiguration {
 
   @Bean
   static TransactionTracker outboxTransactionTracker() {
+    SpringInternals.LISTENER_PHASE.verify();
     return new TransactionTracker();
   }
 
@@ -226,6 +229,16 @@ public final class PublishAutoConfiguration {
     @Bean
     static LateListeners outboxLateListeners() {
       return new LateListeners();
+    }
+
+    @Bean
+    static EventListenerFactory outboxPlainListenerFactory() {
+      return new ReactiveListeners.PlainFactory();
+    }
+
+    @Bean
+    static EventListenerFactory outboxTransactionalListenerFactory() {
+      return new ReactiveListeners.TransactionalFactory();
     }
 
     @Bean

@@ -86,13 +86,27 @@ final class R2dbcOutbox implements ReactiveOutbox {
               "ReactiveOutbox needs PostgreSQL, and the database is %s. [Hint: publish with Outbox in a JDBC transaction]"
                   .formatted(database)));
     }
-    boolean isInLateListener = LateListeners.isRunning();
+    Optional<ListenerCall> calling = Optional.ofNullable(ListenerCall.current());
+    Mono<List<UUID>> ofListener =
+        Mono.deferContextual(context ->
+                Mono.justOrEmpty(
+                    context.<ListenerCall>getOrEmpty(ListenerCall.class).or(() -> calling)))
+            .flatMap(call -> handOver(call, converter.of(events)));
+    return publishInTransaction(events, ofListener)
+        .switchIfEmpty(Mono.error(Events::noTransaction));
+  }
+
+  private Mono<List<UUID>> publishInTransaction(Collection<?> events, Mono<List<UUID>> ifNone) {
     return TransactionSynchronizationManager.forCurrentTransaction()
         .flatMap(transaction -> publishIn(transaction, events))
-        .onErrorResume(
-            NoTransactionException.class,
-            none -> isInLateListener ? publishOnNewConnection(events) : Mono.empty())
-        .switchIfEmpty(Mono.error(Events::noTransaction));
+        .onErrorResume(NoTransactionException.class, none -> ifNone);
+  }
+
+  /** Stores a listener's events in the transaction that has caused its call, or else separately. */
+  private Mono<List<UUID>> handOver(ListenerCall call, List<OutboxEvent> batch) {
+    Mono<?> write =
+        publishInTransaction(batch, Mono.empty()).switchIfEmpty(publishOnNewConnection(batch));
+    return call.store(write).thenReturn(Events.ids(batch));
   }
 
   /** Completes without a value if the transaction is not open, and has not committed either. */
@@ -113,10 +127,11 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .flatMap(connection -> write(transaction, connection, converter.of(events)));
   }
 
-  private Mono<List<UUID>> publishOnNewConnection(Collection<?> events) {
-    List<OutboxEvent> batch = converter.of(events);
+  private Mono<List<UUID>> publishOnNewConnection(List<OutboxEvent> batch) {
     return Mono.usingWhen(
-        connections.create(), connection -> writeAlone(connection, batch), Connection::close);
+        Mono.defer(() -> Mono.from(connections.create())),
+        connection -> writeAlone(connection, batch),
+        Connection::close);
   }
 
   /** Writes and commits the events of a transaction that has ended. */
