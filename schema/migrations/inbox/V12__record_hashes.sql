@@ -50,12 +50,14 @@ EXECUTE pg_catalog.replace($source$
 -- compares the hashes of the existing row; see the table inbox. The own ID is NULL for a record that has none.
 --
 -- inbox_record explains the durable commit, the two inserts, their order, and the missing search_path. Sequential scans are
--- off, because a session could otherwise keep the plan that it has made while the table was small.
+-- off, because a session could otherwise keep the plan that it has made while the table was small. The plans are
+-- generic, because PostgreSQL would plan each call with a short array again.
 CREATE FUNCTION inbox_claim(consumer text, message_ids uuid[], own_ids uuid[], key_hashes bigint[], type_hashes bigint[])
 RETURNS uuid[]
 LANGUAGE plpgsql VOLATILE
 SET enable_seqscan = off
 SET jit = off
+SET plan_cache_mode = force_generic_plan
 AS $function$
 #variable_conflict use_column
 DECLARE
@@ -79,10 +81,22 @@ BEGIN
   ELSIF pg_catalog.pg_partition_root('inbox'::regclass) IS NOT NULL THEN
     taken := ARRAY(SELECT message_id FROM inbox_hashes('inbox', inbox_claim.consumer, own_ids));
   ELSE
+    -- One new record needs only one statement. A duplicate continues below.
+    IF pg_catalog.cardinality(message_ids) = 1 THEN
+      INSERT INTO inbox (consumer, message_id, key_hash, type_hash)
+      SELECT inbox_claim.consumer, message_ids[1], key_hashes[1], type_hashes[1]
+      WHERE NOT EXISTS (SELECT FROM inbox WHERE consumer = inbox_claim.consumer AND message_id = own_ids[1])
+      ON CONFLICT (consumer, message_id) DO NOTHING;
+      IF FOUND THEN
+        RETURN '{}';
+      END IF;
+    END IF;
     taken := ARRAY(SELECT id FROM pg_catalog.unnest(own_ids) AS wanted (id) WHERE EXISTS (
       SELECT FROM inbox WHERE consumer = inbox_claim.consumer AND message_id = wanted.id OFFSET 0));
   END IF;
 
+  -- This inserts nothing, but fails if the table lacks its key.
+  INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false ON CONFLICT (consumer, message_id) DO NOTHING;
   -- A record whose own ID is taken inserts that ID. The insert fails, which writes the WAL that makes the commit wait.
   BEGIN
     INSERT INTO inbox (consumer, message_id, key_hash, type_hash)
@@ -167,6 +181,7 @@ RETURNS TABLE (message_id uuid, key_hash bigint, type_hash bigint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET jit = off
+SET plan_cache_mode = force_custom_plan
 AS $function$
 BEGIN
   RETURN QUERY EXECUTE format($query$

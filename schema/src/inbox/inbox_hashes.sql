@@ -5,6 +5,7 @@ RETURNS TABLE (message_id uuid, key_hash bigint, type_hash bigint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
 SET jit = off
+SET plan_cache_mode = force_custom_plan
 AS $function$
 BEGIN
   RETURN QUERY EXECUTE format($query$
