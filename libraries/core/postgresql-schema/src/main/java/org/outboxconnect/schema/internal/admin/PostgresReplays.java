@@ -99,7 +99,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
         rows("(id, created_at) IN (SELECT event_id, event_time FROM " + EVENTS + ")", events),
         selection.ids() == null || target != null ? discarded(events) : 0,
         0,
-        () -> get(database.call(() -> start(events, label, target))));
+        () -> database.call(() -> get(start(events, label, target))));
   }
 
   private @Nullable String start(@Nullable Object[] events, String label, @Nullable Target target)
