@@ -344,6 +344,7 @@ class RestoredDatabaseIT {
 
   public static class TwoTypes implements Deserializer<Object> {
     @Override
+    @SuppressWarnings("UnnecessaryStringBuilder") // The type selects the handler.
     public Object deserialize(String topic, byte[] data) {
       String value = new String(data, UTF_8);
       return value.equals("other") ? new StringBuilder(value) : value;
