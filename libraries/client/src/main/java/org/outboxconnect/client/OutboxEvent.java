@@ -13,6 +13,7 @@ import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.client.internal.event.TopicPattern;
 import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.contract.internal.Envelope;
+import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
  * One event that a service announces. An event is immutable and thread-safe. Do not append the same
@@ -371,7 +372,11 @@ public final class OutboxEvent {
      * @param value sent as UTF-8 text
      */
     public Builder header(String name, String value) {
-      headers.put(requireNonNull(name, "name"), requireNonNull(value, "value"));
+      requireNonNull(value, "value");
+      // A header that was copied from a replay's record would make consumers skip this event.
+      if (!HeaderNames.REPLAY.contains(requireNonNull(name, "name"))) {
+        headers.put(name, value);
+      }
       return this;
     }
 

@@ -12,6 +12,20 @@ import org.junit.jupiter.api.Test;
 class OutboxEventTest {
 
   @Test
+  void should_not_inherit_the_headers_of_a_replay() {
+    OutboxEvent event =
+        OutboxEvent.builder()
+            .aggregateType("stock")
+            .aggregateId("s-1")
+            .eventType("Reserved")
+            .payloadJson("{}")
+            .headers(Map.of("tenant", "north", "outboxReplayId", "1", "outboxReplayFor", "stock"))
+            .build();
+
+    assertThat(event.headers()).containsOnlyKeys("tenant");
+  }
+
+  @Test
   void should_keep_what_it_is_given() {
     UUID id = UUID.fromString("00000000-0000-4000-8000-000000000001");
     OutboxEvent event =
