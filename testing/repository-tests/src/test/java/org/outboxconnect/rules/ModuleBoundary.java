@@ -156,7 +156,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.client..",
               "org.outboxconnect.micrometer..",
               DIAGNOSIS,
-              "org.outboxconnect.mongodb",
+              "org.outboxconnect.mongodb..",
               "com.mongodb..",
               "org.outboxconnect.relay",
               "org.outboxconnect.relay.internal.kafka", // the replicas of a dead-letter topic
@@ -287,7 +287,13 @@ record ModuleBoundary(String module, String own, List<String> known) {
   }
 
   private static ModuleBoundary documentStore(String name, String... sdk) {
-    Stream<String> ours = Stream.of(DOCUMENT, "org.outboxconnect.client", STORE_SPI, STORE_ADMIN);
+    Stream<String> ours =
+        Stream.of(
+            DOCUMENT,
+            "org.outboxconnect.client",
+            "org.outboxconnect.client.internal", // what every inbox stores, and a replay's rules
+            STORE_SPI,
+            STORE_ADMIN);
     return new ModuleBoundary(
         "libraries/stores/" + name,
         "org.outboxconnect.%s..".formatted(name),

@@ -11,7 +11,6 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.MessageIds;
 import org.outboxconnect.client.internal.InboxEntry;
@@ -25,11 +24,20 @@ final class DeserializedKeys {
   /** Matches the part of {@code Object.toString()} that differs between equal keys. */
   private static final Pattern IDENTITY_HASH = Pattern.compile("@[0-9a-f]{1,8}\\b");
 
+  /** What a {@code StringDeserializer} makes of each byte that is not UTF-8. */
+  private static final char UNDECODABLE = '\uFFFD';
+
   private DeserializedKeys() {}
 
   /** Returns the record's entry, from the bytes of its key if those can be restored. */
   static InboxEntry entryOf(UUID id, ConsumerRecord<?, ?> record) {
     Object key = record.key();
+    if (key instanceof String text && text.indexOf(UNDECODABLE) >= 0) {
+      // Many binary keys give this text, so let the value tell their records apart.
+      Object value = record.value();
+      String content = value == null ? "none" : contentOf(value);
+      return InboxEntry.ofKeyText(id, text + " " + content, typeOf(record));
+    }
     byte[] bytes = bytesOf(key);
     return key == null || (bytes != null && bytes.length == record.serializedKeySize())
         ? InboxEntry.of(id, bytes, typeOf(record))
@@ -46,7 +54,6 @@ final class DeserializedKeys {
   private static byte @Nullable [] bytesOf(@Nullable Object key) {
     return switch (key) {
       case byte[] bytes -> bytes;
-      case Bytes bytes -> bytes.get();
       case String text -> text.getBytes(UTF_8);
       case UUID uuid -> uuid.toString().getBytes(UTF_8);
       case Long number -> ByteBuffer.allocate(Long.BYTES).putLong(number).array();

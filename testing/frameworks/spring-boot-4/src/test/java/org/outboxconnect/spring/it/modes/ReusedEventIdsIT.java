@@ -3,7 +3,13 @@ package org.outboxconnect.spring.it.modes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.LongSerializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -50,6 +56,24 @@ class ReusedEventIdsIT {
     }
   }
 
+  @Test
+  void should_tell_binary_keys_apart_that_the_default_deserializer_garbles() {
+    Listener listener = new Listener.Single().reading(topic);
+    Map<String, Object> kafka = Map.of("bootstrap.servers", Servers.broker().bootstrapServers());
+    try (var producer = new KafkaProducer<>(kafka, new LongSerializer(), new StringSerializer())) {
+      for (long key : List.of(200L, 201L, 200L)) {
+        var record = new ProducerRecord<>(topic, key, "of " + key);
+        record.headers().add("eventId", "shared".getBytes(StandardCharsets.UTF_8));
+        var _ = producer.send(record);
+      }
+    }
+
+    service.add(listener, _ -> {});
+
+    service.awaitOffset(listener.group, topic, 3);
+    assertThat(service.effects(listener.id)).containsExactly("of 200", "of 201");
+  }
+
   /** A key without {@code toString()}. */
   public static final class Key {
     public final String text;
@@ -63,7 +87,7 @@ class ReusedEventIdsIT {
     @Override
     public Object deserialize(String topic, byte[] data) {
       String text = new String(data, StandardCharsets.UTF_8);
-      return text.startsWith("k") ? new Key(text) : new StringBuilder(text);
+      return text.startsWith("k") ? new Key(text) : List.of(text);
     }
   }
 
