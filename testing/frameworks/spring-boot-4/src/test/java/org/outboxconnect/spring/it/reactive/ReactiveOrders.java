@@ -2,9 +2,13 @@ package org.outboxconnect.spring.it.reactive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.r2dbc.spi.Parameter;
+import io.r2dbc.spi.Parameters;
+import io.r2dbc.spi.R2dbcType;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.spring.AggregateEvent;
 import org.outboxconnect.spring.AggregateId;
@@ -45,13 +49,14 @@ public class ReactiveOrders {
     return InboxSource.of("shipping", Map.of("group.id", "shipping"), topic);
   }
 
-  // sample: consume
   @KafkaListener(topics = "${orders.topic}", groupId = "shipping")
   void on(ConsumerRecord<String, String> event) {
-    UUID id = UUID.fromString(new String(event.headers().lastHeader("eventId").value(), UTF_8));
     database
-        .sql("SELECT outbox_connect.inbox_first_time('shipping', :id)")
-        .bind("id", id)
+        .sql("SELECT outbox_connect.inbox_first_record('shipping', $1::uuid, $2, $3, $4)")
+        .bind(0, header(event, "eventId"))
+        .bind(1, Parameters.in(R2dbcType.VARCHAR, event.key()))
+        .bind(2, header(event, "eventType"))
+        .bind(3, header(event, "outboxReplayFor"))
         .mapValue(Boolean.class)
         .one()
         .filter(isFirstTime -> isFirstTime)
@@ -60,7 +65,12 @@ public class ReactiveOrders {
         .block(); // Kafka's offset is committed only after that
   }
 
-  // sample: end
+  private static Parameter header(ConsumerRecord<?, ?> event, String name) {
+    Header header = event.headers().lastHeader(name);
+    return Parameters.in(
+        R2dbcType.VARCHAR, header == null ? null : new String(header.value(), UTF_8));
+  }
+
   // sample: end
 
   public Mono<Void> ship(String orderId) {

@@ -274,14 +274,12 @@ class ReactiveServiceIT {
   }
 
   static class Pruned {
-    // sample: prune
     @Bean
     InboxSource shipping(KafkaAdmin admin, @Value("${orders.topic}") String topic) {
       Map<String, Object> kafka = new HashMap<>(admin.getConfigurationProperties());
       kafka.put("group.id", "shipping");
       return InboxSource.of("shipping", kafka, topic);
     }
-    // sample: end
   }
 
   @Test
