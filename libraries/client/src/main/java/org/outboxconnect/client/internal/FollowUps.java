@@ -1,6 +1,6 @@
 package org.outboxconnect.client.internal;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import java.lang.System.Logger.Level;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,32 +9,58 @@ import org.jspecify.annotations.Nullable;
  * who starts a replay decides whether they are dropped.
  */
 public final class FollowUps {
-  /** Counts the dropped events; null while this thread drops none. */
-  private static final ThreadLocal<@Nullable AtomicInteger> DROPPED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable FollowUps> CURRENT = new ThreadLocal<>();
+
+  private int dropped;
+  private boolean hasEnded;
 
   private FollowUps() {}
 
-  /** Drops this thread's events until {@link #stopDropping} is called. */
-  public static void startDropping() {
-    DROPPED.set(new AtomicInteger());
+  /** Returns what another thread needs to drop events with this one; null if this drops none. */
+  public static @Nullable FollowUps current() {
+    return CURRENT.get();
   }
 
-  /** Lets this thread write events again, and returns how many it has dropped. */
+  /** Makes this thread behave like the one on which {@link #current} returned the argument. */
+  public static void setCurrent(@Nullable FollowUps followUps) {
+    CURRENT.set(followUps);
+  }
+
+  /** Drops this thread's events until {@link #stopDropping} is called. */
+  public static void startDropping() {
+    CURRENT.set(new FollowUps());
+  }
+
+  /** Lets this thread write events again, and returns how many have been dropped so far. */
   public static int stopDropping() {
-    AtomicInteger dropped = DROPPED.get();
-    if (dropped == null) {
+    FollowUps current = current();
+    if (current == null) {
       return 0;
     }
-    DROPPED.remove();
-    return dropped.get();
+    CURRENT.remove();
+    return current.end();
   }
 
   /** Whether the caller must drop the events that it was about to write, which are then counted. */
   public static boolean drop(int events) {
-    AtomicInteger dropped = DROPPED.get();
-    if (dropped != null) {
-      dropped.addAndGet(events);
+    FollowUps current = current();
+    if (current != null && !current.count(events)) {
+      System.getLogger(FollowUps.class.getName())
+          .log(
+              Level.INFO,
+              "Dropped {0} follow-up events of a replayed event after its listener has ended, so no metric counts them",
+              events);
     }
-    return dropped != null;
+    return current != null;
+  }
+
+  private synchronized boolean count(int events) {
+    dropped += events;
+    return !hasEnded;
+  }
+
+  private synchronized int end() {
+    hasEnded = true;
+    return dropped;
   }
 }

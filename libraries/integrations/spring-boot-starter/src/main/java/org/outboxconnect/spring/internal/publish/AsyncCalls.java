@@ -1,9 +1,11 @@
 package org.outboxconnect.spring.internal.publish;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.FollowUps;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
@@ -15,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Tells the thread of an {@code @Async} method whether a transaction has called that method. A send
  * on that thread cannot commit together with the caller's changes, even if the method has a
- * transaction of its own.
+ * transaction of its own. The thread also drops its {@link FollowUps} if its caller does.
  *
  * <p>This class puts one interceptor before Spring's switch of threads, and one after it. It
  * therefore works with any executor.
@@ -37,9 +39,10 @@ final class AsyncCalls implements BeanPostProcessor {
    *
    * @param handover takes the method's events, if they belong to the caller's transaction
    */
-  private record Call(Thread thread, Caller caller, @Nullable Handover<Runnable> handover) {}
+  private record Call(Thread thread, Caller caller, @Nullable Predicate<Runnable> handover) {}
 
   private static final String ATTRIBUTE = Call.class.getName();
+  private static final String FOLLOW_UPS = FollowUps.class.getName();
   private static final ThreadLocal<Call> CALL =
       ThreadLocal.withInitial(() -> new Call(Thread.currentThread(), Caller.UNRELATED, null));
 
@@ -49,8 +52,8 @@ final class AsyncCalls implements BeanPostProcessor {
 
   /** Leaves a write to the caller's transaction, and returns false if this thread must run it. */
   static boolean handOver(Runnable write) {
-    Handover<Runnable> handover = CALL.get().handover;
-    return handover != null && handover.offer(write);
+    Predicate<Runnable> handover = CALL.get().handover;
+    return handover != null && handover.test(write);
   }
 
   /**
@@ -83,7 +86,9 @@ final class AsyncCalls implements BeanPostProcessor {
   }
 
   private static @Nullable Object onCallingThread(MethodInvocation invocation) throws Throwable {
-    ((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, callFromThisThread());
+    ProxyMethodInvocation shared = (ProxyMethodInvocation) invocation;
+    shared.setUserAttribute(ATTRIBUTE, callFromThisThread());
+    shared.setUserAttribute(FOLLOW_UPS, FollowUps.current());
     return invocation.proceed();
   }
 
@@ -94,23 +99,27 @@ final class AsyncCalls implements BeanPostProcessor {
       return new Call(thread, Caller.AFTER_TRANSACTION, null);
     } else if (innermost != null && !innermost.execution.isReadOnly()) {
       boolean isSuspended = !TransactionSynchronizationManager.isActualTransactionActive();
-      return new Call(thread, Caller.IN_TRANSACTION, isSuspended ? null : innermost.handover);
+      return new Call(thread, Caller.IN_TRANSACTION, isSuspended ? null : innermost.newAsyncCall());
     }
     return new Call(thread, caller(), CALL.get().handover);
   }
 
   private static @Nullable Object onNewThread(MethodInvocation invocation) throws Throwable {
+    ProxyMethodInvocation shared = (ProxyMethodInvocation) invocation;
     // An executor may run the method on the calling thread, where it joins the transaction.
-    if (!(((ProxyMethodInvocation) invocation).getUserAttribute(ATTRIBUTE) instanceof Call call)
+    if (!(shared.getUserAttribute(ATTRIBUTE) instanceof Call call)
         || call.thread.equals(Thread.currentThread())) {
       return invocation.proceed();
     }
     Call outer = CALL.get();
+    FollowUps outerFollowUps = FollowUps.current();
     CALL.set(call);
+    FollowUps.setCurrent((FollowUps) shared.getUserAttribute(FOLLOW_UPS));
     try {
       return invocation.proceed();
     } finally {
       CALL.set(outer);
+      FollowUps.setCurrent(outerFollowUps);
     }
   }
 }

@@ -31,8 +31,9 @@ final class BeforeCommitListeners {
    * register, such as a MyBatis session, gets the callbacks that Spring has already made.
    *
    * @param flush writes the changes that the listeners have made to entities
+   * @return whether a listener has run
    */
-  void runSkipped(boolean isReadOnly, Runnable flush) {
+  boolean runSkipped(boolean isReadOnly, Runnable flush) {
     List<TransactionSynchronization> done = new ArrayList<>();
     List<TransactionSynchronization> due =
         additions().stream().filter(BeforeCommitListeners::isListener).toList();
@@ -46,6 +47,7 @@ final class BeforeCommitListeners {
       due = additions();
     }
     done.forEach(TransactionSynchronization::beforeCompletion);
+    return !done.isEmpty();
   }
 
   static void requireEnd(int round) {

@@ -50,15 +50,23 @@ final class DeferredSends {
   void writeEarly() {
     DeferredEvents waiting = waiting();
     if (waiting != null) {
-      run(waiting::writeEarly, Phase.COLLECTING);
+      run(JdbcOutbox.keepingInsertId(waiting::writeEarly), Phase.COLLECTING);
     }
   }
 
-  /**
-   * Writes the events that have waited. Later events are written at once. After a failure, every
-   * later call fails too, so the transaction cannot commit.
-   */
+  /** Writes the events that have waited so far. Later events are written at once. */
   void write() {
+    if (hasUnwritten()) {
+      writeEarly();
+    }
+    writeLast();
+  }
+
+  /**
+   * Works like {@link #write} after the application's last statement. After a failure, every later
+   * call fails too, so the transaction cannot commit.
+   */
+  void writeLast() {
     DeferredEvents waiting = waiting();
     if (waiting != null) {
       run(waiting::write, Phase.DIRECT);

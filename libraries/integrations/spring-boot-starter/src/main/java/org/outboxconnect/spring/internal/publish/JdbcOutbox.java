@@ -1,7 +1,10 @@
 package org.outboxconnect.spring.internal.publish;
 
+import java.math.BigDecimal;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -208,7 +211,7 @@ final class JdbcOutbox implements RecordStore {
                   : transaction.sends.waiting();
           Action append =
               deferred == null
-                  ? same -> AggregateLocks.append(writer, same, batch, transaction)
+                  ? keepingInsertId(same -> AggregateLocks.append(writer, same, batch, transaction))
                   : same -> deferred.add(same, batch);
           if (SqlMigrator.supports(connection)) {
             appendGuarded(connection, append, transaction);
@@ -288,6 +291,24 @@ final class JdbcOutbox implements RecordStore {
     } finally {
       DataSourceUtils.releaseConnection(connection, dataSource);
     }
+  }
+
+  /** Makes a write keep {@code LAST_INSERT_ID()}, which the application may be about to read. */
+  static Action keepingInsertId(Action write) {
+    return connection -> {
+      String product = connection.getMetaData().getDatabaseProductName();
+      if (!product.equals("MySQL") && !product.equals("MariaDB")) {
+        write.on(connection);
+        return;
+      }
+      try (Statement statement = connection.createStatement();
+          ResultSet row = statement.executeQuery("SELECT LAST_INSERT_ID()")) {
+        row.next();
+        BigDecimal id = row.getBigDecimal(1);
+        write.on(connection);
+        statement.execute("DO LAST_INSERT_ID(" + id + ")");
+      }
+    };
   }
 
   private static void run(Action action, Connection connection) {

@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal.publish;
 
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.TransactionException;
@@ -22,6 +23,7 @@ final class ListenerCall implements TransactionSynchronization, Ordered {
 
   static {
     DETACHED.handover.close(false);
+    var _ = DETACHED.handover.poll();
   }
 
   private final Handover<Mono<?>> handover = new Handover<>();
@@ -118,20 +120,20 @@ final class ListenerCall implements TransactionSynchronization, Ordered {
       invoke(listener);
     }
     step = Step.CALLED;
-    return result.then(writeHandedOver());
+    return result.then(writeHandedOver(write -> write));
   }
 
   @Override
   public Mono<Void> afterCompletion(int status) {
     return Mono.fromRunnable(() -> handover.close(status == STATUS_ROLLED_BACK))
-        .then(writeHandedOver());
+        .then(writeHandedOver(write -> write.doOnError(Handover::reportLoss).onErrorComplete()));
   }
 
-  private Mono<Void> writeHandedOver() {
+  private Mono<Void> writeHandedOver(UnaryOperator<Mono<?>> runner) {
     return Mono.defer(
             () -> {
               Mono<?> write = handover.poll();
-              return write == null ? Mono.just(false) : write.thenReturn(true);
+              return write == null ? Mono.just(false) : runner.apply(write).thenReturn(true);
             })
         .repeat()
         .takeWhile(hasWritten -> hasWritten)

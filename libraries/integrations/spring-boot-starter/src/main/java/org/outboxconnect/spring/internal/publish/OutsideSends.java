@@ -50,7 +50,7 @@ final class OutsideSends {
 
   /** Works like {@link #admit(List)} for a reactive chain, whose stack shows no call site. */
   void admitReactive(List<OutboxEvent> events) {
-    admit(events, SendPlace.AFTER_REACTIVE_END, topic -> "ReactiveOutbox");
+    admit(events, SendPlace.OUTSIDE_REACTIVE, topic -> "ReactiveOutbox");
   }
 
   /**

@@ -24,7 +24,7 @@ interface RecordStore extends Outbox {
 
   /**
    * Whether {@code publish} has no transaction to write in, and must not refuse either. It may
-   * refuse only if that rolls back the caller's change, or if someone gets the exception.
+   * refuse only if that fails the surrounding transaction, or if someone gets the exception.
    */
   default boolean mustStoreElsewhere() {
     if (writableTransaction().isPresent()) {
@@ -32,7 +32,6 @@ interface RecordStore extends Outbox {
     }
     boolean rollsBack =
         TransactionSynchronizationManager.isActualTransactionActive()
-            && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
             && TransactionTracker.all().allMatch(Tracked::isOpen);
     return AsyncCalls.caller() != AsyncCalls.Caller.UNRELATED
         || !(rollsBack || OutsideSends.isSafeToRefuse());

@@ -22,8 +22,9 @@ enum SendPlace {
   AFTER_END(
       "after its transaction has ended",
       "send inside the transaction; in a @TransactionalEventListener, use phase BEFORE_COMMIT"),
-  AFTER_REACTIVE_END(
-      "after its transaction has ended", "return the Mono as a part of the transaction's chain"),
+  OUTSIDE_REACTIVE(
+      "outside a reactive transaction",
+      "return the Mono as a part of the transaction's chain; for a listener, raise its event with TransactionalEventPublisher, and use phase BEFORE_COMMIT"),
   READ_ONLY("in a read-only transaction", "remove readOnly from @Transactional"),
   OTHER_DATABASE(
       "in a transaction that is not on the outbox's database",

@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.publish;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.AbortedTransactionException;
@@ -54,7 +57,12 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final DeferredSends sends = new DeferredSends();
 
   /** The writes of the events that this transaction's {@code @Async} methods have published. */
-  final Handover<Runnable> handover = new Handover<>();
+  private final Handover<Runnable> handover = new Handover<>();
+
+  /** The numbers of the {@code @Async} calls that a rollback to a savepoint has undone. */
+  private final BitSet undoneCalls = new BitSet();
+
+  private int asyncCalls;
 
   /**
    * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates}
@@ -103,7 +111,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   /** The completion status, such as STATUS_COMMITTED; null until Spring reports it. */
   private @Nullable Integer outcome;
 
-  private record Saved(Map<Runnable, Integer> afterCommit, int locks, int sends) {}
+  private record Saved(Map<Runnable, Integer> afterCommit, int locks, int sends, int asyncCalls) {}
 
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
@@ -278,8 +286,14 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   private void runSkippedListeners(Runnable flush) {
     try {
-      if (listeners != null) {
-        listeners.runSkipped(execution.isReadOnly(), flush);
+      // Spring has already read the rollback-only flag, and would report a commit.
+      if (listeners != null
+          && listeners.runSkipped(execution.isReadOnly(), flush)
+          && execution.isRollbackOnly()) {
+        throw lacksEvent
+            ? TransactionGuard.missingEvent()
+            : new UnexpectedRollbackException(
+                "The transaction cannot commit, because it was marked for rollback while its BEFORE_COMMIT listeners ran. [Hint: if a listener catches the exception of a @Transactional method, add noRollbackFor to that method]");
       }
     } catch (RuntimeException e) {
       throw refuse(e);
@@ -290,17 +304,32 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private void writeWaiting() {
     try {
       if (!isMissingEvent()) {
-        writeHandedOver();
-        sends.write();
+        writeHandedOver(Runnable::run);
+        sends.writeLast();
       }
     } catch (RuntimeException e) {
       throw refuse(e);
     }
   }
 
-  private void writeHandedOver() {
+  /**
+   * Returns the {@link Handover#offer} for a new call of an {@code @Async} method. Another thread
+   * reads {@link #undoneCalls} only after the commit, which the handover's lock publishes.
+   */
+  Predicate<Runnable> newAsyncCall() {
+    int call = asyncCalls++;
+    return write ->
+        handover.offer(() -> {
+          if (!undoneCalls.get(call)) {
+            write.run();
+          }
+        })
+            || undoneCalls.get(call);
+  }
+
+  private void writeHandedOver(Consumer<Runnable> runner) {
     for (Runnable write = handover.poll(); write != null; write = handover.poll()) {
-      write.run();
+      runner.accept(write);
     }
   }
 
@@ -401,13 +430,14 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   @Override
   public void savepoint(Object savepoint) {
-    savepoints.put(savepoint, new Saved(Map.copyOf(afterCommit), locks.size(), sends.size()));
+    savepoints.put(
+        savepoint, new Saved(Map.copyOf(afterCommit), locks.size(), sends.size(), asyncCalls));
   }
 
   /**
-   * Forgets the deferred sends, after-commit actions and aggregate locks that were added after the
-   * savepoint. Spring rolls back to a savepoint when a NESTED transaction fails. The events of that
-   * transaction are then never committed, and the database releases its locks.
+   * Forgets the deferred sends, asynchronous calls, after-commit actions and locks that followed
+   * the savepoint. Spring rolls back to a savepoint when a NESTED transaction fails. The events of
+   * that transaction are then never committed, and the database releases its locks.
    */
   @Override
   public void savepointRollback(Object savepoint) {
@@ -416,6 +446,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       afterCommit = new HashMap<>(saved.afterCommit);
       locks.stream().skip(saved.locks).toList().forEach(locks::remove);
       sends.discardFrom(saved.sends);
+      undoneCalls.set(saved.asyncCalls, asyncCalls);
     }
   }
 
@@ -476,8 +507,16 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     } else if (isIncomplete) {
       DataSources.of(manager).ifPresent(this::rollBack);
     }
-    handover.close(hasRolledBack() || isIncomplete);
-    writeHandedOver();
+    // Ask Hibernate too, because Spring reports an unknown outcome after some failures of a flush.
+    handover.close(
+        hasRolledBack() || isIncomplete || (hibernate != null && hibernate.hasRolledBack));
+    writeHandedOver(write -> {
+      try {
+        write.run();
+      } catch (RuntimeException | Error e) {
+        Handover.reportLoss(e);
+      }
+    });
   }
 
   /**

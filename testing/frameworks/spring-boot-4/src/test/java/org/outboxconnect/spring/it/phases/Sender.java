@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -17,6 +18,7 @@ import org.outboxconnect.spring.it.phases.Phases.Phase;
 import org.outboxconnect.stack.process.Wait;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -25,6 +27,8 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
@@ -56,6 +60,16 @@ final class Sender implements AutoCloseable {
 
   record AtOnce(Runnable action) {}
 
+  static class OtherThread {
+    @Async
+    public CompletableFuture<Void> run(Runnable action) {
+      action.run();
+      return CompletableFuture.completedFuture(null);
+    }
+  }
+
+  @EnableAsync
+  @Import(OtherThread.class)
   static class Beans {
     @Bean
     Phases phases(EntityManagerFactory factory) {

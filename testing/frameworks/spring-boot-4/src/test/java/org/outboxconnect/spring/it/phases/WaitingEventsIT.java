@@ -3,6 +3,7 @@ package org.outboxconnect.spring.it.phases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import java.sql.Connection;
@@ -21,7 +22,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.OutboxEvent;
+import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.testing.RequiredTool;
 import org.springframework.jdbc.core.ConnectionCallback;
@@ -221,6 +225,88 @@ class WaitingEventsIT {
     assertThat(notes()).isEmpty();
     assertThat(app.arrived()).isEmpty();
     assertThat(ending).isInstanceOf(UnexpectedRollbackException.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"jdbc, false", "jpa, false", "jpa, true"})
+  void should_fail_the_commit_when_a_late_listener_catches_the_failure_of_a_participant(
+      String manager, boolean isRaisedInFlush) {
+    app = new Sender(Map.of("spring.datasource.url", "jdbc:h2:mem:" + UUID.randomUUID()), true);
+    TransactionTemplate transactions = app.transactions(manager);
+    Runnable catching =
+        () ->
+            assertThatThrownBy(() -> transactions.executeWithoutResult(_ -> fail("participant")))
+                .hasMessage("participant");
+    Runnable raise = () -> app.context.publishEvent(new Sender.BeforeCommit(catching));
+
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(_ -> {
+              note("undone");
+              if (isRaisedInFlush) {
+                app.entities.persist(new Note("entity", raise));
+              } else {
+                app.context.publishEvent(new Sender.BeforeCommit(raise));
+              }
+            }))
+        .isInstanceOf(UnexpectedRollbackException.class);
+
+    assertThat(notes()).isEmpty();
+    assertThat(app.arrived()).isEmpty();
+  }
+
+  /** Spring does not translate this exception, and reports that the outcome is unknown. */
+  @Test
+  void should_discard_the_event_of_an_async_method_when_the_flush_fails() {
+    app = new Sender(Map.of("spring.datasource.url", "jdbc:h2:mem:" + UUID.randomUUID()), true);
+    OutboxEvent event = OutboxEvent.of("note", "undone", "Noted", "{}");
+    Runnable publish = () -> app.context.getBean(Outbox.class).publish(event);
+    Runnable invalid =
+        () -> {
+          throw new ArithmeticException("invalid");
+        };
+
+    assertThatThrownBy(() ->
+            app.transactions("jpa")
+                .executeWithoutResult(_ -> {
+                  app.entities.persist(new Note("undone", invalid));
+                  app.context.getBean(Sender.OtherThread.class).run(publish).join();
+                }))
+        .hasRootCauseMessage("invalid");
+
+    assertThat(notes()).isEmpty();
+    assertThat(app.jdbc.queryForList("SELECT aggregate_id FROM outbox")).isEmpty();
+  }
+
+  @Test
+  @RequiredTool("mysqld")
+  void should_keep_the_last_insert_id_of_the_application() throws Exception {
+    app = new Sender(Servers.newMySqlDatabase(), true);
+    app.jdbc.execute("CREATE TABLE item (id SERIAL) AUTO_INCREMENT = 500");
+    Map<String, Work> steps =
+        Map.of(
+            "SET", connection -> execute(connection, "SET @item = LAST_INSERT_ID()"),
+            "savepoint", Connection::setSavepoint,
+            "unwrap", connection -> connection.unwrap(Connection.class),
+            "direct write",
+                connection -> {
+                  connection.unwrap(Connection.class);
+                  app.send("direct");
+                });
+
+    steps.forEach((name, step) ->
+        app.transactions("jdbc")
+            .executeWithoutResult(_ -> {
+              app.send(name);
+              app.jdbc.update("INSERT INTO item VALUES ()");
+              app.jdbc.execute(callback(step));
+              softly
+                  .assertThat(app.jdbc.queryForObject("SELECT LAST_INSERT_ID()", Long.class))
+                  .as(name)
+                  .isEqualTo(app.jdbc.queryForObject("SELECT MAX(id) FROM item", Long.class));
+            }));
+
+    softly.assertAll();
+    assertThat(app.arrived()).hasSize(5);
   }
 
   private void note(String name) {

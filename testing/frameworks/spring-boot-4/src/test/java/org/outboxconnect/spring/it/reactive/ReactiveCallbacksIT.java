@@ -19,12 +19,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.outboxconnect.spring.it.Servers;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.EventListener;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -135,6 +138,26 @@ class ReactiveCallbacksIT {
     }
 
     await().untilAsserted(() -> assertThat(jdbc.queryForList("SELECT FROM outbox")).hasSize(20));
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void should_name_the_remedy_for_an_event_of_a_plain_publisher(CapturedOutput log) {
+    ReactiveDatabase database = ReactiveDatabase.create();
+    try (ConfigurableApplicationContext app =
+        Servers.start(Listeners.class, database.properties())) {
+      AtOnce event = new AtOnce(() -> publish(app.getBean(ReactiveOutbox.class), "OrderPlaced"));
+
+      Mono.fromRunnable(() -> app.publishEvent(event))
+          .as(app.getBean(TransactionalOperator.class)::transactional)
+          .block(Duration.ofSeconds(30));
+
+      await().until(() -> database.jdbc().queryForList("SELECT FROM outbox").size() == 1);
+      assertThat(log.getAll().lines().filter(line -> line.contains("sends to topic")))
+          .singleElement()
+          .asString()
+          .contains("outside a reactive transaction", "TransactionalEventPublisher");
+    }
   }
 
   /** Spring itself would not roll back after either exception. */

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.UnusableConnectionException;
 import org.outboxconnect.spring.AggregateEvent;
 import org.outboxconnect.spring.AggregateId;
 import org.outboxconnect.spring.Outbox;
@@ -42,10 +46,13 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
@@ -147,6 +154,15 @@ class SeparateWritesIT {
     app = Servers.start(Application.class, properties);
     service = app.getBean(Service.class);
     jdbc = new JdbcTemplate(database.dataSource());
+    jdbc.execute(
+        """
+        CREATE FUNCTION disturb() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          IF NEW.aggregate_id = 'refused' THEN RAISE 'refused'; END IF;
+          IF NEW.aggregate_id = 'slow' THEN PERFORM pg_advisory_xact_lock(77); END IF;
+          RETURN NEW;
+        END $$;
+        CREATE TRIGGER disturb BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION disturb()
+        """);
     jdbcManager =
         (PlatformTransactionManager)
             app.getBeanFactory()
@@ -284,6 +300,130 @@ class SeparateWritesIT {
     call.join();
 
     assertThat(stored()).isEqualTo(commits ? 1 : 0);
+  }
+
+  @Test
+  void should_discard_only_the_async_events_of_a_nested_transaction_that_rolls_back() {
+    TransactionTemplate nested = transactions("jdbc");
+    nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+    CompletableFuture<Void> rolledBack = new CompletableFuture<>();
+    CompletableFuture<Void> committed = new CompletableFuture<>();
+    List<CompletableFuture<Void>> calls = new ArrayList<>();
+
+    transactions("jdbc")
+        .executeWithoutResult(_ -> {
+          calls.add(publishAfter(rolledBack, "outer"));
+          nested.executeWithoutResult(_ -> service.async(() -> publish("released")).join());
+          nested.executeWithoutResult(status -> {
+            nested.executeWithoutResult(_ -> service.async(() -> publish("inner")).join());
+            calls.add(publishAfter(rolledBack, "after the rollback"));
+            calls.add(publishAfter(committed, "after the commit"));
+            status.setRollbackOnly();
+          });
+          rolledBack.complete(null);
+          calls.get(1).join();
+          service.async(() -> publish("later")).join();
+        });
+    committed.complete(null);
+    calls.forEach(CompletableFuture::join);
+
+    assertThat(storedIds()).containsExactlyInAnyOrder("outer", "released", "later");
+  }
+
+  @Test
+  void should_not_let_an_async_event_overtake_one_that_is_written_after_the_commit() {
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<Void> offered = new CompletableFuture<>();
+    String waiting = "SELECT FROM pg_locks WHERE objid = 77 AND NOT granted";
+    Runnable publishBoth =
+        () -> {
+          publish("slow");
+          offered.complete(null);
+          await().until(() -> !jdbc.queryForList(waiting).isEmpty());
+          publish("second");
+          assertThat(storedIds()).isEmpty();
+        };
+    Runnable work =
+        () -> {
+          turn.join();
+          jdbc.execute((Connection holder) -> {
+            try (Statement lock = holder.createStatement()) {
+              lock.execute("SELECT pg_advisory_lock(77)");
+              try {
+                publishBoth.run();
+              } finally {
+                lock.execute("SELECT pg_advisory_unlock(77)");
+              }
+            }
+            return null;
+          });
+        };
+
+    commitAround(work, turn, offered).join();
+
+    assertThat(storedIds()).containsExactlyInAnyOrder("slow", "second");
+  }
+
+  @Test
+  void should_store_the_other_async_events_when_one_fails_after_the_commit(CapturedOutput log) {
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<Void> offered = new CompletableFuture<>();
+    Runnable work =
+        () -> {
+          turn.join();
+          publish("refused");
+          publish("second");
+          offered.complete(null);
+        };
+
+    commitAround(work, turn, offered).join();
+
+    assertThat(storedIds()).containsExactly("second");
+    assertThat(log).contains("could not be stored");
+  }
+
+  /** Gives an async method its turn after the commit, and before the transaction's completion. */
+  private static CompletableFuture<Void> commitAround(
+      Runnable work, CompletableFuture<Void> turn, CompletableFuture<Void> offered) {
+    return transactions()
+        .execute(_ -> {
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  turn.complete(null);
+                  await().until(offered::isDone);
+                }
+              });
+          return service.async(work);
+        });
+  }
+
+  private static CompletableFuture<Void> publishAfter(CompletableFuture<Void> turn, String id) {
+    return service.async(() -> {
+      turn.join();
+      publish(id);
+    });
+  }
+
+  private static void publish(String id) {
+    app.getBean(Outbox.class).publish(new OrderPlaced(id));
+  }
+
+  private static List<String> storedIds() {
+    return jdbc.queryForList("SELECT aggregate_id FROM outbox", String.class);
+  }
+
+  @Test
+  void should_refuse_an_event_in_a_read_only_transaction_on_any_thread() {
+    TransactionTemplate readOnly = new TransactionTemplate(transactions().getTransactionManager());
+    readOnly.setReadOnly(true);
+    Runnable job = () -> readOnly.executeWithoutResult(_ -> write("publish"));
+
+    assertThatThrownBy(CompletableFuture.runAsync(job)::join)
+        .hasCauseInstanceOf(UnusableConnectionException.class)
+        .hasMessageContaining("read-only");
+    assertThat(stored()).isZero();
   }
 
   @Test
