@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+import org.outboxconnect.schema.internal.admin.PostgresClient;
 
 /** What the tables of the consumer take, and what they refuse. */
 @Tag("extended")
@@ -36,6 +39,18 @@ class InboxConsumerTablesIT extends DatabasePerTest {
       })
   void should_refuse_a_row_that_makes_no_sense(String row, String complaint) {
     assertThatThrownBy(() -> database.run("INSERT INTO " + row)).hasMessageContaining(complaint);
+  }
+
+  @Test
+  void should_not_list_the_topics_of_an_idempotent_listener() throws SQLException {
+    database.run(
+        "INSERT INTO inbox_progress VALUES ('consumer', 't', 0, 1, 1, gen_random_uuid()), ('listener', 't', 0, 1, 1, repeat('0', 32)::uuid)");
+
+    try (PostgresClient client =
+        new PostgresClient(
+            database.server().dataSource(database.name()), null, Duration.ofMinutes(1))) {
+      assertThat(new PostgresAdmin(client).inbox().topics()).containsOnlyKeys("consumer");
+    }
   }
 
   @Test

@@ -205,6 +205,15 @@ class SqlMigratorIT {
     }
 
     @Test
+    void should_not_list_the_topics_of_an_idempotent_listener() throws SQLException {
+      SqlMigrator.migrateInbox(source, null);
+      sql.update(
+          "INSERT INTO inbox_progress VALUES ('consumer', 't', 0, 1, 1, 7, 0), ('listener', 't', 0, 1, 1, 0, 0)");
+
+      assertThat(admin.inbox().topics()).containsOnlyKeys("consumer");
+    }
+
+    @Test
     void should_keep_a_table_when_it_has_replaced_one_of_ours() throws SQLException {
       SqlMigrator.migrateInbox(source, null);
       sql.update("DROP TABLE inbox");

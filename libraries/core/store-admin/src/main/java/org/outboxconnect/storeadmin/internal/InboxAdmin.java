@@ -19,7 +19,8 @@ public interface InboxAdmin extends Installable {
 
   /**
    * Returns the topics that each consumer reads, by consumer name. It includes only the consumers
-   * that have recorded their progress in the database.
+   * that have recorded their progress in the database. It omits {@code @Idempotent} listeners,
+   * whose rows have the run 0, because their group need not be their name.
    */
   Map<String, List<String>> topics();
 

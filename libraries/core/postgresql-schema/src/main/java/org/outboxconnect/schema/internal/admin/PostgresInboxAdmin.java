@@ -113,7 +113,8 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
 
   @Override
   public Map<String, List<String>> topics() {
-    String sql = "SELECT consumer, array_agg(DISTINCT topic) FROM inbox_progress GROUP BY 1";
+    String sql =
+        "SELECT consumer, array_agg(DISTINCT topic) FROM inbox_progress WHERE run <> '00000000-0000-0000-0000-000000000000' GROUP BY 1";
     return database
         .call(() ->
             database.query(

@@ -52,7 +52,9 @@ final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
     return admin
         .call(sql ->
             sql.query(
-                "SELECT DISTINCT consumer, topic FROM " + table.with("progress"),
+                "SELECT DISTINCT consumer, topic FROM "
+                    + table.with("progress")
+                    + " WHERE run <> 0",
                 row -> Map.entry(row.getString(1), row.getString(2))))
         .stream()
         .collect(
