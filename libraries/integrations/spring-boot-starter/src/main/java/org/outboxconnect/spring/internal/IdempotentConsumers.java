@@ -29,6 +29,9 @@ public interface IdempotentConsumers {
    */
   List<Reader> readers();
 
+  /** Returns the consumers that have stopped, because their database has lost transactions. */
+  List<String> stopped();
+
   /**
    * Calls the listeners of the record's topic, and returns whether the topic has any listeners. The
    * test kit, our library for an application's tests, uses this method to deliver records without

@@ -49,8 +49,11 @@ public final class ConsumerProbe implements ConsumerInterceptor<Object, Object> 
         (Properties) hooked.container.getContainerProperties().getKafkaConsumerProperties().clone();
     settings.put(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, interceptors);
     settings.put(CONTAINER, hooked);
-    if (!given.containsKey(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG)) {
-      // The broker would create a missing topic with its own defaults, often with one replica.
+    // The broker would create a missing topic with its own defaults, often with one replica. That
+    // stays allowed where only an offset in the empty topic keeps its first records from being
+    // skipped. A retry container cannot tell yet whether it will store progress.
+    if (!given.containsKey(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG)
+        && (hooked.startsAtBeginning() || (hooked.main == null && hooked.progress().isPresent()))) {
       settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
     }
     hooked.container.getContainerProperties().setKafkaConsumerProperties(settings);

@@ -2,21 +2,21 @@ package org.outboxconnect.spring.internal.idempotent;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.ArrayDeque;
+import java.sql.SQLException;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.util.CollectionUtils;
@@ -26,30 +26,37 @@ import org.springframework.util.CollectionUtils;
  * its polls, commits and revocations to a {@link RestoreGuard}. Spring's {@code
  * OffsetAndMetadataProvider} would not do, because it is not told the partition of an offset.
  *
- * <p>This class also reads a topic from its beginning if it appears after the consumer has started.
- * Such a topic is often created for its first event, which {@code auto.offset.reset=latest} would
- * skip. Not thread-safe.
+ * <p>This class also reads a topic from its beginning if a consumer of the listener has found it
+ * missing. Such a topic is often created for its first event, which {@code
+ * auto.offset.reset=latest} would skip. Not thread-safe.
  */
 final class GuardedConsumer implements MethodInterceptor {
   private final Consumer<Object, Object> consumer;
-  private final @Nullable RestoreGuard guard;
-  private final Deque<String> uncheckedTopics = new ArrayDeque<>();
-  private final Set<String> missingAtStart = new HashSet<>();
+  private final IdempotentContainer hooked;
+  private final StoredProgress stored;
+  private final RestoreGuard guard;
+  private final boolean startsAtBeginning;
+  private boolean hasCheckedTopics;
 
-  private GuardedConsumer(Consumer<Object, Object> consumer, IdempotentContainer hooked) {
+  private GuardedConsumer(
+      Consumer<Object, Object> consumer, IdempotentContainer hooked, StoredProgress stored) {
     this.consumer = consumer;
-    this.guard =
-        hooked.progress().map(each -> new RestoreGuard(consumer, hooked, each)).orElse(null);
-    if (!"earliest".equals(hooked.settings().get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG))) {
-      uncheckedTopics.addAll(new HashSet<>(hooked.topics()));
-    }
+    this.hooked = hooked;
+    this.stored = stored;
+    this.guard = new RestoreGuard(consumer, hooked, stored);
+    this.startsAtBeginning = hooked.startsAtBeginning();
   }
 
+  /** Wraps the consumer, unless its container stores no progress. */
   @SuppressWarnings("unchecked")
   static Consumer<Object, Object> around(
       Consumer<Object, Object> consumer, IdempotentContainer hooked) {
+    StoredProgress stored = hooked.progress().orElse(null);
+    if (stored == null) {
+      return consumer;
+    }
     ProxyFactory proxy = new ProxyFactory(consumer);
-    proxy.addAdvice(new GuardedConsumer(consumer, hooked));
+    proxy.addAdvice(new GuardedConsumer(consumer, hooked, stored));
     return (Consumer<Object, Object>) proxy.getProxy(consumer.getClass().getClassLoader());
   }
 
@@ -59,47 +66,78 @@ final class GuardedConsumer implements MethodInterceptor {
     String name = call.getMethod().getName();
     @Nullable Object[] arguments = call.getArguments();
     if (name.equals("poll")) {
-      return poll(call);
+      checkTopics();
+      ConsumerRecords<?, ?> records = (ConsumerRecords<?, ?>) requireNonNull(call.proceed());
+      return guard.admits(records) ? records : ConsumerRecords.empty();
     } else if (name.equals("position")) {
       // A container that names its partitions asks for their positions before its first poll.
-      findMissingTopics();
+      checkTopics();
+    } else if (name.equals("seek") && arguments[0] instanceof TopicPartition partition) {
+      call.proceed();
+      guard.afterSeek(partition);
+      return null;
     } else if (name.equals("subscribe")
         && arguments.length == 2
         && arguments[1] instanceof ConsumerRebalanceListener springs) {
       arguments[1] = new Rebalances(springs);
-    } else if (guard != null
-        && (name.equals("commitSync") || name.equals("commitAsync"))
+    } else if ((name.equals("commitSync") || name.equals("commitAsync"))
         && arguments.length > 0
         && arguments[0] instanceof Map<?, ?> offsets) {
       arguments[0] = guard.beforeCommit((Map<TopicPartition, OffsetAndMetadata>) offsets);
-    } else if (guard != null && name.equals("close")) {
+    } else if (name.equals("close")) {
       guard.close();
     }
     return call.proceed();
   }
 
-  private ConsumerRecords<?, ?> poll(MethodInvocation call) throws Throwable {
-    try {
-      findMissingTopics();
-    } catch (TimeoutException brokersAreUnavailable) {
-      return ConsumerRecords.empty();
+  private void checkTopics() {
+    if (hasCheckedTopics || startsAtBeginning) {
+      return;
     }
-    ConsumerRecords<?, ?> records = (ConsumerRecords<?, ?>) requireNonNull(call.proceed());
-    return guard == null || guard.admits(records) ? records : ConsumerRecords.empty();
+    retry(() -> {
+      for (String topic : hooked.topics()) {
+        if (CollectionUtils.isEmpty(consumer.partitionsFor(topic))) {
+          stored.noteMissing(topic);
+        }
+      }
+    });
+    // Only a container that names its partitions already has an assignment.
+    seekInLateTopics(consumer.assignment());
+    hasCheckedTopics = true;
   }
 
-  private void findMissingTopics() {
-    while (!uncheckedTopics.isEmpty()) {
-      String topic = uncheckedTopics.element();
-      if (CollectionUtils.isEmpty(consumer.partitionsFor(topic))) {
-        missingAtStart.add(topic);
-        // Only a container that names its partitions already has an assignment.
-        consumer.assignment().stream()
-            .filter(partition -> partition.topic().equals(topic))
-            .forEach(partition -> consumer.seekToBeginning(Set.of(partition)));
-      }
-      uncheckedTopics.remove();
+  private void seekInLateTopics(Collection<TopicPartition> partitions) {
+    if (partitions.isEmpty() || startsAtBeginning) {
+      return;
     }
+    retry(() -> {
+      Set<TopicPartition> unread = new HashSet<>(partitions);
+      Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(Set.copyOf(unread));
+      unread.removeIf(partition -> committed.get(partition) != null);
+      if (!unread.isEmpty()) {
+        stored.unreadSinceMissing(unread).forEach(each -> consumer.seekToBeginning(Set.of(each)));
+      }
+    });
+  }
+
+  private interface Step {
+    void run() throws SQLException;
+  }
+
+  /** Waits out an outage, because the container would go on to commit the end of a partition. */
+  private void retry(Step step) {
+    while (hooked.container.isRunning()) {
+      try {
+        step.run();
+        return;
+      } catch (SQLException | TimeoutException e) {
+        guard.noteFailure(e);
+        LockSupport.parkNanos(RestoreGuard.BUSY_INTERVAL);
+      } catch (WakeupException _) {
+        // The loop's condition tells whether the container stops.
+      }
+    }
+    throw new WakeupException();
   }
 
   /** Runs around the rebalance listener of Spring Kafka, which commits offsets. */
@@ -112,18 +150,8 @@ final class GuardedConsumer implements MethodInterceptor {
 
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-      try {
-        Set<TopicPartition> unread = new HashSet<>(partitions);
-        unread.removeIf(partition -> !missingAtStart.contains(partition.topic()));
-        if (!unread.isEmpty()) {
-          Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(unread);
-          unread.stream()
-              .filter(partition -> committed.get(partition) == null)
-              .forEach(partition -> consumer.seekToBeginning(Set.of(partition)));
-        }
-      } finally {
-        springs.onPartitionsAssigned(partitions);
-      }
+      seekInLateTopics(partitions);
+      springs.onPartitionsAssigned(partitions);
     }
 
     @Override
@@ -140,9 +168,7 @@ final class GuardedConsumer implements MethodInterceptor {
       try {
         lastCommit.run();
       } finally {
-        if (guard != null) {
-          guard.release(partitions);
-        }
+        guard.release(partitions);
       }
     }
   }

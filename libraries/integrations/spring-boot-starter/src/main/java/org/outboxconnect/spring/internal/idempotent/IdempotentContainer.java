@@ -74,6 +74,9 @@ final class IdempotentContainer {
   /** Whether this is a main container to which the containers of retry topics belong. */
   volatile boolean hasRetryTopics;
 
+  /** Whether a {@link RestoreGuard} has stopped the container since its last start. */
+  volatile boolean isStoppedByGuard;
+
   /** Whether the container also calls a {@code @KafkaHandler} without {@code @Idempotent}. */
   final boolean hasUnprotectedMethod;
 
@@ -211,6 +214,11 @@ final class IdempotentContainer {
     return listener().equals(installed)
         || (listener() instanceof KafkaBackoffAwareMessageListenerAdapter<?, ?> retrying
             && unproxied(retrying.getDelegate()).equals(installed));
+  }
+
+  /** Whether Kafka starts at the beginning of a partition that has no committed offset. */
+  boolean startsAtBeginning() {
+    return "earliest".equals(settings().get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG));
   }
 
   boolean hasManualAcks() {

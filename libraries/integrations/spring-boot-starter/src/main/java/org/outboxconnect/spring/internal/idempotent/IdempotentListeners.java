@@ -319,6 +319,14 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   @Override
+  public List<String> stopped() {
+    return containers.stream()
+        .filter(each -> each.isStoppedByGuard)
+        .flatMap(each -> each.bindings.values().stream().map(InboxBinding::consumer))
+        .toList();
+  }
+
+  @Override
   public boolean deliver(ConsumerRecord<Object, Object> record) {
     return deliver(record.topic(), container -> record);
   }

@@ -19,6 +19,19 @@ final class PartitionProgress {
   private static final Pattern BOOKMARK =
       Pattern.compile("idempotent checkpoint=(\\d{1,18}) floor=(\\d{1,18}) (.*)", Pattern.DOTALL);
 
+  enum Rewind {
+    NONE,
+    /** No poll has returned records since the rewind. The container may still work on old ones. */
+    PENDING,
+    /** The records are read again, but the container may still hold an offset from before. */
+    READING
+  }
+
+  Rewind rewind = Rewind.NONE;
+
+  /** During a rewind, the offset of the first record that has not been delivered again. */
+  long resumeAt;
+
   /** An offset that the partition's row in {@code inbox_progress} has durably reached. */
   long checkpoint;
 
@@ -60,13 +73,17 @@ final class PartitionProgress {
     if (!offset.metadata().isEmpty() && !BOOKMARK.matcher(offset.metadata()).matches()) {
       return offset;
     }
+    long lowest = Math.min(floor, offset.offset());
+    // The next owner cannot read an unconfirmed record below the floor again. A checkpoint at the
+    // floor makes it stop, unless the row has got there by then.
+    long required = applied.headMap(lowest).isEmpty() ? checkpoint : Math.max(checkpoint, lowest);
     return new OffsetAndMetadata(
         offset.offset(),
         offset.leaderEpoch(),
         "idempotent checkpoint="
-            + Math.min(checkpoint, offset.offset())
+            + Math.min(required, offset.offset())
             + " floor="
-            + Math.min(floor, offset.offset())
+            + lowest
             + " "
             + subject(offset, topic, consumer));
   }
@@ -97,8 +114,32 @@ final class PartitionProgress {
     applied.headMap(finished).clear();
   }
 
-  /** Notes that the records from this offset on are read again. */
-  void rewind(long offset) {
+  /** Notes that a poll gives the listener records from this offset on. */
+  void polled(long offset) {
+    if (rewind != Rewind.NONE) {
+      rewind = Rewind.READING;
+      resumeAt = offset;
+    }
+  }
+
+  void delivered(long offset) {
+    if (rewind == Rewind.READING) {
+      resumeAt = Math.max(resumeAt, offset + 1);
+    }
+  }
+
+  /** Notes an offset that the container commits, which can be from before a rewind. */
+  void committed(long offset) {
+    finished = rewind == Rewind.NONE ? offset : Math.min(offset, resumeAt);
+    if (rewind == Rewind.READING) {
+      rewind = Rewind.NONE;
+    }
+  }
+
+  /** Notes that the records from this offset on are read again, as far as Kafka has them. */
+  void rewind(long offset, long oldest) {
+    rewind = Rewind.PENDING;
+    resumeAt = Math.max(offset, oldest);
     checkpoint = Math.min(checkpoint, offset);
     finished = offset;
     applied.clear();

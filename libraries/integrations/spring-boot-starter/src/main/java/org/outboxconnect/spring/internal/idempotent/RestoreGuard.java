@@ -39,8 +39,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class RestoreGuard {
   private static final LogAccessor LOG = new LogAccessor(RestoreGuard.class);
   private static final ThreadLocal<@Nullable RestoreGuard> CURRENT = new ThreadLocal<>();
-  private static final long BUSY_INTERVAL = Duration.ofSeconds(1).toNanos();
+  static final long BUSY_INTERVAL = Duration.ofSeconds(1).toNanos();
   private static final long IDLE_INTERVAL = Duration.ofSeconds(10).toNanos();
+  private static final String SHARED_NAME =
+      "A second group with the same consumer name looks like such a loss, so never run both at once";
 
   private enum State {
     CONFIRMED,
@@ -66,6 +68,7 @@ final class RestoreGuard {
     this.consumer = consumer;
     this.hooked = hooked;
     this.stored = stored;
+    hooked.isStoppedByGuard = false;
   }
 
   /** Whether the listener may get the records of a poll. If not, they are polled again. */
@@ -81,9 +84,23 @@ final class RestoreGuard {
       return isAdmitted;
     } finally {
       for (TopicPartition partition : records.partitions()) {
-        if (!isAdmitted && !rewound.contains(partition)) {
-          consumer.seek(partition, records.records(partition).getFirst().offset());
+        long first = records.records(partition).getFirst().offset();
+        if (isAdmitted) {
+          requireNonNull(partitions.get(partition)).polled(first);
+        } else if (!rewound.contains(partition)) {
+          consumer.seek(partition, first);
         }
+      }
+    }
+  }
+
+  /** Repeats a rewind that a seek has undone, as when an error handler returns to its batch. */
+  void afterSeek(TopicPartition partition) {
+    PartitionProgress progress = partitions.get(partition);
+    if (progress != null && progress.rewind == PartitionProgress.Rewind.PENDING) {
+      Long position = position(partition);
+      if (position == null || position > progress.resumeAt) {
+        consumer.seek(partition, progress.resumeAt);
       }
     }
   }
@@ -211,23 +228,23 @@ final class RestoreGuard {
     } else {
       rewind(partition, progress, from);
       LOG.warn(
-          "Consumer [%s] reads %s again from offset %d, because its database has lost committed transactions (restore or failover). Records that Kafka has deleted since are lost"
-              .formatted(stored.consumer, partition, from));
+          "Consumer [%s] reads %s again from offset %d, because its database has lost committed transactions (restore or failover). Records that Kafka has deleted since are lost. %s"
+              .formatted(stored.consumer, partition, from, SHARED_NAME));
     }
   }
 
   private void rewind(TopicPartition partition, PartitionProgress progress, long offset) {
     // At a deleted offset, auto.offset.reset=latest would skip the whole partition.
     long oldest = requireNonNull(consumer.beginningOffsets(Set.of(partition)).get(partition));
-    consumer.seek(partition, Math.max(offset, oldest));
+    progress.rewind(offset, oldest);
+    consumer.seek(partition, progress.resumeAt);
     rewound.add(partition);
-    progress.rewind(offset);
   }
 
   private void stop(
       TopicPartition partition, PartitionProgress progress, String obstacle, String detail) {
     LOG.error(
-        "Consumer [%s] stops, because its database has lost committed transactions of %s (restore or failover), and %s. [Hint: stop all instances, choose where to resume with kafka-consumer-groups --group %s --topic %s:%d --reset-offsets, and start them again. %s]"
+        "Consumer [%s] stops, because its database seems to have lost committed transactions of %s (restore or failover), and %s. [Hint: stop all instances, choose where to resume with kafka-consumer-groups --group %s --topic %s:%d --reset-offsets, and start them again. %s. %s]"
             .formatted(
                 stored.consumer,
                 partition,
@@ -235,7 +252,8 @@ final class RestoreGuard {
                 hooked.container.getGroupId(),
                 partition.topic(),
                 partition.partition(),
-                detail));
+                detail,
+                SHARED_NAME));
     try {
       OffsetAndMetadata offset = new OffsetAndMetadata(progress.finished);
       consumer.commitSync(
@@ -246,10 +264,11 @@ final class RestoreGuard {
     if (state != State.STOPPED) {
       state = State.STOPPED;
       hooked.container.stopAbnormally(() -> {});
+      hooked.isStoppedByGuard = true;
     }
   }
 
-  private void noteFailure(Exception failure) {
+  void noteFailure(Exception failure) {
     if (state != State.UNAVAILABLE) {
       LOG.warn(
           "The records of consumer [%s] wait, because it cannot check its progress: %s. [Hint: it resumes by itself after an outage; %s]"
@@ -280,6 +299,12 @@ final class RestoreGuard {
   }
 
   private void note(Delivery delivery) {
+    for (ConsumerRecord<?, ?> record : delivery.records) {
+      PartitionProgress progress = progressOf(record);
+      if (progress != null) {
+        progress.delivered(record.offset());
+      }
+    }
     List<UUID> ids = delivery.committedIds;
     boolean isUnprotected =
         ids == null
@@ -288,8 +313,7 @@ final class RestoreGuard {
     Map<PartitionProgress, Map.Entry<Long, UUID>> last = new HashMap<>();
     int index = 0;
     for (ConsumerRecord<?, ?> record : ids == null ? delivery.records : delivery.given) {
-      PartitionProgress progress =
-          partitions.get(new TopicPartition(record.topic(), record.partition()));
+      PartitionProgress progress = progressOf(record);
       if (progress != null && isUnprotected) {
         progress.floor = Math.max(progress.floor, record.offset() + 1);
       } else if (progress != null && ids != null) {
@@ -298,6 +322,10 @@ final class RestoreGuard {
       index++;
     }
     last.forEach((progress, id) -> progress.applied.put(id.getKey(), id.getValue()));
+  }
+
+  private @Nullable PartitionProgress progressOf(ConsumerRecord<?, ?> record) {
+    return partitions.get(new TopicPartition(record.topic(), record.partition()));
   }
 
   /** Notes the offsets that the container is about to commit, and adds their bookmarks. */
@@ -313,8 +341,7 @@ final class RestoreGuard {
       PartitionProgress progress = partitions.get(each.getKey());
       Long position = progress == null ? null : position(each.getKey());
       if (progress != null && position != null) {
-        // The container may still have held this offset when the partition was rewound.
-        progress.finished = Math.min(each.getValue().offset(), position);
+        progress.committed(Math.min(each.getValue().offset(), position));
         isUrgent |= progress.isUrgent();
       }
     }

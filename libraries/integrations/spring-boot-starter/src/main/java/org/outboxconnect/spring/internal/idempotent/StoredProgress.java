@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -19,13 +20,13 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.Transactions;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
 
-/**
- * The rows of an {@code @Idempotent} listener in {@code inbox_progress}. Each method runs one
- * transaction. Thread-safe.
- */
+/** The rows of an {@code @Idempotent} listener in {@code inbox_progress}. Thread-safe. */
 final class StoredProgress {
   /** Stands for the offset of a partition that has no row. */
   static final long NO_ROW = -1;
+
+  /** The partition number of the row which says that a consumer has found its topic missing. */
+  private static final int WAS_MISSING = -1;
 
   static final String GRANT =
       "the application's role needs SELECT on inbox, and SELECT, INSERT and UPDATE on inbox_progress";
@@ -67,6 +68,27 @@ final class StoredProgress {
           }
           return table.read();
         });
+  }
+
+  /** Stores that a topic does not exist, and resets the rows of an earlier topic of that name. */
+  void noteMissing(String topic) throws SQLException {
+    Map<TopicPartition, Long> rows = new HashMap<>(start(Map.of()));
+    rows.keySet().removeIf(partition -> !partition.topic().equals(topic));
+    rows.replaceAll((_, _) -> 0L);
+    rows.put(new TopicPartition(topic, WAS_MISSING), 0L);
+    var _ = start(rows);
+  }
+
+  /**
+   * Returns the partitions whose topic was missing, and in which no record is finished. Other
+   * partitions may hold records that took effect and have no inbox row.
+   */
+  List<TopicPartition> unreadSinceMissing(Set<TopicPartition> partitions) throws SQLException {
+    Map<TopicPartition, Long> rows = start(Map.of());
+    return partitions.stream()
+        .filter(each -> rows.containsKey(new TopicPartition(each.topic(), WAS_MISSING)))
+        .filter(each -> rows.getOrDefault(each, 0L) == 0)
+        .toList();
   }
 
   /**

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import javax.sql.DataSource;
 import org.outboxconnect.diagnosis.internal.rules.Condition;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
@@ -12,6 +13,7 @@ import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.ConsumerStates;
+import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
@@ -49,7 +51,10 @@ final class HealthCheck {
   Result check() {
     Map<String, Object> details = new LinkedHashMap<>();
     ConsumerStates states = beans.getBeanProvider(ConsumerStates.class).getIfAvailable();
-    Map<String, Boolean> running = states == null ? Map.of() : states.running();
+    Map<String, Boolean> running = new TreeMap<>(states == null ? Map.of() : states.running());
+    beans
+        .getBeanProvider(IdempotentConsumers.class)
+        .ifAvailable(listeners -> listeners.stopped().forEach(name -> running.put(name, false)));
     running.forEach(
         (name, alive) -> details.put("consumer " + name, alive ? "running" : "stopped"));
     if (states != null) {

@@ -21,9 +21,12 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.TopicPartition;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Listeners start before their topics exist, and the broker creates what a client asks for. */
@@ -31,7 +34,7 @@ import org.springframework.transaction.annotation.Transactional;
 class MissingTopicIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> APPLIED = new CopyOnWriteArrayList<>();
-  private static final List<String> OURS = List.of("subscribed", "assigned", "inbox");
+  private static final List<String> OURS = List.of("subscribed", "assigned", "stopped", "inbox");
 
   public static class Listeners {
     @Idempotent
@@ -49,6 +52,19 @@ class MissingTopicIT {
     public void assigned(String value) {
       APPLIED.add(value);
     }
+
+    @Idempotent
+    @Transactional
+    @KafkaListener(id = "stopped", topics = "stopped")
+    public void stopped(String value) {
+      APPLIED.add(value);
+    }
+
+    /** Stores no progress, so only an offset in Kafka can say where it has started. */
+    @Idempotent(strict = false)
+    @Transactional
+    @KafkaListener(id = "rowless", topics = "rowless", properties = "enable.auto.commit=true")
+    public void rowless(String value) {}
 
     @InboxEventListener(consumer = "inbox", topics = "inbox")
     public void inbox(InboxMessage message) {
@@ -80,7 +96,7 @@ class MissingTopicIT {
           .ignoreExceptions()
           .until(() ->
               admin
-                  .describeConsumerGroups(List.of("subscribed", "inbox"))
+                  .describeConsumerGroups(List.of("subscribed", "stopped", "inbox"))
                   .all()
                   .get()
                   .values()
@@ -88,9 +104,16 @@ class MissingTopicIT {
                   .allMatch(group -> !group.members().isEmpty()));
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> admin.listTopics().names().get().containsAll(List.of("allowed", "unrelated")));
+          .until(() ->
+              admin
+                  .listTopics()
+                  .names()
+                  .get()
+                  .containsAll(List.of("allowed", "rowless", "unrelated")));
       assertThat(admin.listTopics().names().get()).doesNotContainAnyElementsOf(OURS);
+      MessageListenerContainer stopped =
+          app.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("stopped");
+      stopped.stop();
 
       // The producer creates each topic with its event, so the event precedes the assignment.
       for (String topic : OURS) {
@@ -98,12 +121,33 @@ class MissingTopicIT {
         event.headers().add("eventId", UUID.randomUUID().toString().getBytes(UTF_8));
         app.getBean(KafkaTemplate.class).send(event).join();
       }
+      stopped.start();
 
       // Long before the periodic refresh of the metadata, which takes five minutes.
       await()
           .atMost(PATIENCE)
           .untilAsserted(() -> assertThat(APPLIED).containsExactlyInAnyOrderElementsOf(OURS));
+
+      // A group that has lost its offsets starts at the end, because the inbox may be pruned.
+      awaitOffset(admin);
+      stopped.stop();
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .untilAsserted(() -> admin.deleteConsumerGroups(List.of("stopped")).all().get());
+      app.getBean(JdbcTemplate.class).update("DELETE FROM inbox WHERE consumer = 'stopped'");
+      stopped.start();
+      awaitOffset(admin);
+      assertThat(APPLIED).containsExactlyInAnyOrderElementsOf(OURS);
     }
+  }
+
+  private static void awaitOffset(Admin admin) {
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> admin.listConsumerGroupOffsets("stopped").partitionsToOffsetAndMetadata().get(),
+            offsets -> offsets.values().stream().anyMatch(each -> each.offset() == 1));
   }
 
   private static ConfigurableApplicationContext start(KafkaBroker broker) {

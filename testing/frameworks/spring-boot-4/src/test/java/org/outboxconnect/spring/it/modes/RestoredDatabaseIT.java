@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -42,7 +43,9 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
@@ -50,6 +53,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
+import org.springframework.util.backoff.FixedBackOff;
 
 /** The database of an {@code @Idempotent} listener loses transactions, and Kafka does not. */
 @Tag("extended")
@@ -75,6 +79,7 @@ class RestoredDatabaseIT {
       topics = Listener.TOPIC)
   public static class PartlyProtected extends Listener {
     final List<Object> unprotected = new CopyOnWriteArrayList<>();
+    Runnable meanwhile = () -> {};
 
     @Idempotent
     @Transactional
@@ -86,6 +91,7 @@ class RestoredDatabaseIT {
     @KafkaHandler
     public void on(StringBuilder value) {
       unprotected.add(value);
+      meanwhile.run();
     }
   }
 
@@ -217,6 +223,83 @@ class RestoredDatabaseIT {
     awaitEffects(values(0, 10));
   }
 
+  /** The error handler polls between its attempts, and seeks to the batch when it is paused. */
+  @Test
+  void should_keep_a_rewind_when_the_error_handler_seeks_to_a_failed_batch(CapturedOutput log) {
+    AtomicBoolean isBroken = new AtomicBoolean(true);
+    listener =
+        new Listener.Batch() {
+          @Override
+          void apply(String value) {
+            hasFailed = value.equals("10") && isBroken.get();
+            Assert.state(!hasFailed, "broken");
+            store(value);
+          }
+        };
+    start(RestoredDatabaseIT::retryForever);
+    consume(0, 5);
+    backUp();
+    consume(5, 10);
+    service.send(topic, values(10, 11));
+    await().atMost(PATIENCE).until(() -> listener.hasFailed);
+    restore();
+    await().atMost(PATIENCE).until(() -> log.getAll().contains(partition + " again from offset"));
+    container.pause();
+    await().atMost(PATIENCE).until(container::isContainerPaused);
+
+    isBroken.set(false);
+    container.resume();
+
+    awaitEffects(values(0, 11));
+  }
+
+  /** The container commits the offset that it has held, just before it handles a failure. */
+  @Test
+  void should_not_take_an_offset_from_before_the_rewind_for_progress() {
+    AtomicBoolean isBroken = new AtomicBoolean();
+    listener =
+        new Listener.Single() {
+          @Override
+          void apply(String value) {
+            if (value.equals("5") && isBroken.get()) {
+              ((ConcurrentMessageListenerContainer<?, ?>) container)
+                  .getContainers()
+                  .forEach(child -> child.getContainerProperties().setAckTime(1));
+              throw new IllegalStateException("broken");
+            }
+            store(value);
+          }
+        };
+    start(factory -> {
+      retryForever(factory);
+      factory.getContainerProperties().setAckMode(AckMode.TIME);
+      factory.getContainerProperties().setAckTime(Duration.ofHours(1).toMillis());
+    });
+    service.send(topic, values(0, 10));
+    awaitEffects(values(0, 10));
+    isBroken.set(true);
+    loseEffects();
+    service.awaitOffset(listener.group, topic, 10);
+    container.stop();
+    assertThat(service.effects(listener.id)).isEqualTo(values(0, 5));
+
+    isBroken.set(false);
+    container.start();
+
+    awaitEffects(values(0, 10));
+  }
+
+  private static void retryForever(ConcurrentKafkaListenerContainerFactory<?, ?> factory) {
+    factory.setCommonErrorHandler(
+        new DefaultErrorHandler(new FixedBackOff(100, FixedBackOff.UNLIMITED_ATTEMPTS)));
+  }
+
+  private void loseEffects() {
+    service.jdbc.execute(
+        "DELETE FROM outbox_connect.inbox WHERE consumer = '%s'; DELETE FROM effect WHERE listener = '%s'"
+            .formatted(listener.group, listener.id));
+  }
+
   @Test
   @SuppressWarnings("unchecked")
   void should_apply_the_undone_records_before_new_ones_with_two_instances() throws Exception {
@@ -274,7 +357,8 @@ class RestoredDatabaseIT {
   }
 
   @Test
-  void should_stop_without_a_row_until_an_operator_resets_the_offsets(CapturedOutput log) {
+  void should_stop_without_a_row_until_an_operator_resets_the_offsets(CapturedOutput log)
+      throws Exception {
     backUp();
     start(factory -> {});
     consume(0, 4);
@@ -285,9 +369,16 @@ class RestoredDatabaseIT {
 
     awaitStop(log, "has no row");
     assertThat(service.effects(listener.id)).isEmpty();
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() ->
+            assertThat(Servers.health(service.context))
+                .startsWith("DOWN")
+                .contains("consumer " + listener.group + "=stopped"));
     setOffset(partition, new OffsetAndMetadata(3));
     container.start();
     awaitEffects(values(3, 4));
+    assertThat(Servers.health(service.context)).doesNotContain(listener.group);
   }
 
   /** An earlier release commits no metadata either, nor does a listener without the annotation. */
@@ -315,10 +406,7 @@ class RestoredDatabaseIT {
       boolean isInBackup, CapturedOutput log) {
     PartlyProtected mixed = new PartlyProtected();
     listener = mixed;
-    start(factory -> {
-      factory.getContainerProperties().setAckMode(AckMode.RECORD);
-      Service.setConsumerProperty(factory, "value.deserializer", TwoTypes.class.getName());
-    });
+    start(RestoredDatabaseIT::readTwoTypes);
     consume(0, 1);
     backUp();
     service.send(topic, List.of("other"));
@@ -340,6 +428,46 @@ class RestoredDatabaseIT {
       assertThat(service.effects(listener.id)).containsExactly("0");
     }
     assertThat(mixed.unprotected).hasSize(1);
+  }
+
+  /** The database fails during an unprotected call, and returns only after the listener's stop. */
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "other"})
+  void should_stop_only_if_an_unprotected_call_hides_an_unconfirmed_record(
+      String first, CapturedOutput log) {
+    PartlyProtected mixed = new PartlyProtected();
+    listener = mixed;
+    mixed.meanwhile =
+        () -> {
+          loseEffects();
+          service.jdbc.execute(
+              "ALTER TABLE IF EXISTS outbox_connect.inbox_progress RENAME TO away");
+        };
+    service.send(topic, List.of(first, "other"));
+    try {
+      start(RestoredDatabaseIT::readTwoTypes);
+      service.awaitOffset(listener.group, topic, 2);
+      container.stop();
+    } finally {
+      service.jdbc.execute("ALTER TABLE outbox_connect.away RENAME TO inbox_progress");
+    }
+    mixed.unprotected.clear();
+    service.send(topic, values(2, 3));
+
+    container.start();
+
+    if (first.equals("other")) {
+      awaitEffects(values(2, 3));
+    } else {
+      awaitStop(log, "could repeat");
+    }
+    assertThat(mixed.unprotected).isEmpty();
+  }
+
+  private static void readTwoTypes(
+      ConcurrentKafkaListenerContainerFactory<String, String> factory) {
+    factory.getContainerProperties().setAckMode(AckMode.RECORD);
+    Service.setConsumerProperty(factory, "value.deserializer", TwoTypes.class.getName());
   }
 
   public static class TwoTypes implements Deserializer<Object> {
