@@ -4,12 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.debezium.transforms.outbox.EventRouter;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 
 /** A converter that writes schemas must not see which route an event took. */
@@ -42,6 +46,15 @@ class RecordBytesIT {
           "jsonb DEFAULT jsonb_build_object('a', 1)",
           "timestamptz NOT NULL DEFAULT CURRENT_TIMESTAMP",
           "timestamptz DEFAULT '2026-03-04 05:06:07.1+02'",
+          "timestamptz(3) DEFAULT '2026-03-04 05:06:07.12+02'",
+          "timestamptz(1) NOT NULL DEFAULT '2026-03-04 05:06:07+02'",
+          "timestamptz(0) DEFAULT '2026-03-04 05:06:07+02'",
+          "timestamptz(6) DEFAULT '2026-03-04 05:06:07+02'",
+          "millis DEFAULT '2026-03-04 05:06:07.12+02'",
+          "varchar(9) DEFAULT 'a '",
+          "word DEFAULT 'a'",
+          "amount DEFAULT '7'",
+          "integer GENERATED ALWAYS AS (length(event_type)) STORED",
           "bytea DEFAULT '\\x00ff'");
 
   @Test
@@ -76,6 +89,10 @@ class RecordBytesIT {
   @Test
   void should_describe_each_column_of_a_row_from_the_table_as_debezium_does() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
+      database.run(
+          "CREATE DOMAIN millis AS timestamptz(3)",
+          "CREATE DOMAIN word AS varchar(9)",
+          "CREATE DOMAIN amount AS integer");
       for (int i = 0; i < OWN_COLUMNS.size(); i++) {
         database.run("ALTER TABLE outbox ADD own_%d %s".formatted(i, OWN_COLUMNS.get(i)));
       }
@@ -92,8 +109,72 @@ class RecordBytesIT {
         assertThat(columns(task.events.get(0)))
             .hasSizeGreaterThan(OWN_COLUMNS.size())
             .containsExactlyElementsOf(columns(task.events.get(1)));
+        for (int i = 0; i < OWN_COLUMNS.size(); i++) {
+          if (OWN_COLUMNS.get(i).contains("DEFAULT '")) {
+            assertThat(ownColumn(task.events.get(0), i))
+                .as(OWN_COLUMNS.get(i))
+                .isEqualTo(ownColumn(task.events.get(1), i));
+          }
+        }
       }
     }
+  }
+
+  /** Returns a column's value. Connect takes bytes both as an array and as a buffer. */
+  private static Object ownColumn(SourceRecord event, int number) {
+    Object value = row(event).get("own_" + number);
+    return value instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : value;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_not_show_the_smts_a_column_that_the_publication_omits(boolean isDropped)
+      throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.run("ALTER TABLE outbox ADD secret text DEFAULT 'hidden'");
+      database.dropSlots();
+      database.write("outbox_write", 1, 1);
+      database.install();
+
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+        task.await(1);
+        database.awaitStreaming(task);
+        if (isDropped) {
+          database.run("ALTER PUBLICATION outbox DROP TABLE outbox");
+        }
+        database.write("outbox_write", 2, 2);
+        task.await(2);
+
+        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(isDropped ? 2 : 1);
+        assertThat(columns(task.events.get(0)))
+            .noneMatch(column -> column.startsWith("secret"))
+            .containsExactlyElementsOf(columns(task.events.get(1)));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"simple", "extendedForPrepared"})
+  void should_deliver_and_settle_whatever_query_mode_the_driver_has(String mode) throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      database.dropSlots();
+      database.write("outbox_write", 1, 1);
+      database.install();
+
+      try (DrivenCdcTask task =
+          new DrivenCdcTask(database.settings("driver.preferQueryMode", mode))) {
+        task.await(1);
+        database.write("outbox_write", 2, 3);
+        task.await(3);
+        task.pollUntil(() -> database.pending().isEmpty());
+
+        assertThat(task.events).hasSize(3);
+      }
+    }
+  }
+
+  private static Struct row(SourceRecord change) {
+    return ((Struct) change.value()).getStruct("after");
   }
 
   private static boolean isFromTable(SourceRecord record) {

@@ -16,12 +16,15 @@ import org.jspecify.annotations.Nullable;
  * sources.
  *
  * @param defaultSql the SQL expression of the column's default, as PostgreSQL's catalog prints it
+ * @param modifier the modifier of the column's type, such as the precision of a timestamp, or -1
  */
-public record Column(boolean isRequired, @Nullable String defaultSql) {
+public record Column(boolean isRequired, @Nullable String defaultSql, int modifier) {
 
-  public static final Column UNKNOWN = new Column(false, null);
+  private static final int MICROSECOND_DIGITS = 6;
 
-  private static final Column REQUIRED = new Column(true, null);
+  public static final Column UNKNOWN = new Column(false, null, -1);
+
+  private static final Column REQUIRED = new Column(true, null, -1);
 
   /**
    * The usual columns of an outbox table, by name. They are used when the real definition cannot be
@@ -34,8 +37,8 @@ public record Column(boolean isRequired, @Nullable String defaultSql) {
           "aggregate_id", REQUIRED,
           "event_type", REQUIRED,
           "payload", REQUIRED,
-          "headers", new Column(true, "'{}'::jsonb"),
-          "created_at", new Column(true, "now()"),
+          "headers", new Column(true, "'{}'::jsonb", -1),
+          "created_at", new Column(true, "now()", -1),
           "position", REQUIRED);
 
   public Schema schema(ColumnType type) {
@@ -44,6 +47,16 @@ public record Column(boolean isRequired, @Nullable String defaultSql) {
       schema.optional();
     }
     Object value = defaultSql == null ? null : type.defaultOf(defaultSql);
-    return (value == null ? schema : schema.defaultValue(value)).build();
+    return (value == null ? schema : schema.defaultValue(fit(type, value))).build();
+  }
+
+  /** Gives a timestamp as many fractional digits as this column has, as Debezium does. */
+  public Object fit(ColumnType type, Object value) {
+    if (type != ColumnType.TIMESTAMPTZ || modifier < 0 || modifier >= MICROSECOND_DIGITS) {
+      return value;
+    }
+    String fraction =
+        modifier == 0 ? "\\.0{6}Z$" : "\\d{%d}Z$".formatted(MICROSECOND_DIGITS - modifier);
+    return value.toString().replaceFirst(fraction, "Z");
   }
 }

@@ -3,6 +3,8 @@ package org.outboxconnect.connect.internal.cdc.change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -23,27 +25,39 @@ public final class RoutedColumns {
 
   private RoutedColumns() {}
 
+  /** Returns the names of the routed columns. */
+  public static Set<String> names(CdcConfig config) {
+    return routed(config).stream().map(Routed::column).collect(Collectors.toSet());
+  }
+
   /** Returns a problem for each routed column that the connector cannot convert. */
   public static List<Problem> problems(
       CdcConfig config, String outbox, Map<String, ColumnType> types) {
-    List<Problem> problems = new ArrayList<>();
+    return routed(config).stream()
+        .filter(routed -> types.get(routed.column) == ColumnType.OTHER)
+        .map(routed ->
+            new Problem(
+                routed.key,
+                "only Debezium can convert the type of column [%s] in [%s], so an event that the connector reads itself would get other bytes. No event is lost"
+                    .formatted(routed.column, outbox),
+                "remove the column from this key, or give it a text or integer type, boolean, uuid, json, jsonb, timestamptz or bytea"))
+        .toList();
+  }
+
+  /** A column, and the connector's key that names it. */
+  private record Routed(String column, String key) {}
+
+  private static List<Routed> routed(CdcConfig config) {
+    List<Routed> routed = new ArrayList<>();
     Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);
     if (router == null) {
-      return problems;
+      return routed;
     }
     for (String key : KEYS) {
       for (String placement : ConnectorModel.split(router.setting(key, ""))) {
-        String column = placement.split(":", -1)[0];
-        if (types.get(column) == ColumnType.OTHER) {
-          problems.add(
-              new Problem(
-                  router.key(key),
-                  "only Debezium can convert the type of column [%s] in [%s], so an event that the connector reads itself would get other bytes. No event is lost"
-                      .formatted(column, outbox),
-                  "remove the column from this key, or give it a text or integer type, boolean, uuid, json, jsonb, timestamptz or bytea"));
-        }
+        routed.add(new Routed(placement.split(":", -1)[0], router.key(key)));
       }
     }
-    return problems;
+    return routed;
   }
 }

@@ -19,7 +19,10 @@ final class StoredRow implements OutboxRow {
     private final int position;
     private final int isTransient;
 
-    /** Whether the table has all these columns, with a UUID as its ID, and text in the others. */
+    /**
+     * Whether the table has all these columns, with a UUID as its ID, and text in the others. Only
+     * {@code created_at} may be missing, because the usual publication omits it.
+     */
     final boolean isStandard;
 
     Layout(Schema row) {
@@ -33,7 +36,8 @@ final class StoredRow implements OutboxRow {
       this.isStandard =
           position >= 0
               && isTransient >= 0
-              && fields.stream().allMatch(Layout::isText)
+              && Stream.of(Column.values())
+                  .allMatch(each -> isUsable(each, row.field(each.toString())))
               && ColumnType.of(row.field("id").schema()) == ColumnType.UUID;
     }
 
@@ -41,8 +45,10 @@ final class StoredRow implements OutboxRow {
       return field == null ? -1 : field.index();
     }
 
-    private static boolean isText(@Nullable Field field) {
-      return field != null && field.schema().type() == Schema.Type.STRING;
+    private static boolean isUsable(Column column, @Nullable Field field) {
+      return field == null
+          ? column == Column.CREATED_AT
+          : field.schema().type() == Schema.Type.STRING;
     }
   }
 
@@ -76,7 +82,7 @@ final class StoredRow implements OutboxRow {
 
   boolean hasNull() {
     for (int place : table.layout().places) {
-      if (values[place] == null) {
+      if (place >= 0 && values[place] == null) {
         return true;
       }
     }
@@ -103,7 +109,8 @@ final class StoredRow implements OutboxRow {
   @Override
   @SuppressWarnings("EnumOrdinal") // The array is built from Column.values().
   public @Nullable String nullableText(Column column) {
-    return (String) values[table.layout().places[column.ordinal()]];
+    int place = table.layout().places[column.ordinal()];
+    return place < 0 ? null : (String) values[place];
   }
 
   @Override

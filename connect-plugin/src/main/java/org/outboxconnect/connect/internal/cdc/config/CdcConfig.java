@@ -249,6 +249,8 @@ public final class CdcConfig {
           .forEach((key, value) -> properties.setProperty(key, value.toString()));
     }
     properties.setProperty("ApplicationName", "outbox-cdc");
+    // The simple protocol sends parameters as untyped literals, which the statements do not expect.
+    properties.setProperty("preferQueryMode", "extended");
     return properties;
   }
 

@@ -285,6 +285,12 @@ public final class CdcConnection implements AutoCloseable {
     return inTurn(() -> {
       try {
         return statements.run();
+      } catch (SQLException e) {
+        // The driver leaves the connection open if it breaks during a COPY, and COMMIT would wait.
+        if (String.valueOf(e.getSQLState()).startsWith("08")) {
+          close();
+        }
+        throw e;
       } finally {
         if (!connection.isClosed()) {
           run("COMMIT");

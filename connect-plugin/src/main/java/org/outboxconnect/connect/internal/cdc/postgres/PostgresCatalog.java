@@ -28,11 +28,14 @@ final class PostgresCatalog implements Catalog {
 
   private static final Duration MAX_COMMIT_WAIT = Duration.ofSeconds(2);
 
-  /** Reads a table's columns. Like Debezium, it finds the table by its name. */
+  /**
+   * Reads a table's columns. Like Debezium, it finds the table by its name, and ignores the default
+   * of a column whose type is a domain.
+   */
   private static final String COLUMNS =
       """
-      SELECT attname, attnotnull, pg_get_expr(adbin, adrelid)
-      FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+      SELECT attname, attnotnull, CASE WHEN typtype <> 'd' THEN pg_get_expr(adbin, adrelid) END, greatest(atttypmod, typtypmod)
+      FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
       WHERE attnum > 0 AND NOT attisdropped AND attrelid = (
         SELECT class.oid FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
         WHERE nspname = ?::name AND relname = ?::name)
@@ -86,7 +89,10 @@ final class PostgresCatalog implements Catalog {
         database
             .query(
                 COLUMNS,
-                row -> Map.entry(row.getString(1), new Column(row.getBoolean(2), row.getString(3))),
+                row ->
+                    Map.entry(
+                        row.getString(1),
+                        new Column(row.getBoolean(2), row.getString(3), row.getInt(4))),
                 schema,
                 table)
             .stream()

@@ -2,18 +2,18 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -23,7 +23,6 @@ import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Stored;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 import org.postgresql.PGConnection;
-import org.postgresql.jdbc.PgResultSet;
 
 /** Reads pending rows of the outbox tables as events. Not thread-safe. */
 final class PostgresRows {
@@ -36,14 +35,6 @@ final class PostgresRows {
    * not fit into the page. So the limit starts low, and then follows the size of the rows.
    */
   private static final int FIRST_ROWS = 125;
-
-  /**
-   * Forces the use of the index, because stale statistics could make each page sort the whole
-   * backlog. The query shows the table's columns, and locks it. Without that lock, {@code COPY}
-   * would find no rows in a table that was rewritten while it waited.
-   */
-  private static final String BEGIN =
-      "BEGIN; SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SELECT * FROM %s LIMIT 0";
 
   /**
    * Reads the next pending rows. {@code COPY} sends each in a message of its own, so the client can
@@ -72,6 +63,7 @@ final class PostgresRows {
   private final Catalog catalog;
   private final CdcConfig config;
   private final ChangeEvents events;
+  private final Set<String> needed;
   private final Map<OutboxName, Reader> readers = new HashMap<>();
 
   PostgresRows(CdcConnection database, Catalog catalog, CdcConfig config) {
@@ -79,6 +71,7 @@ final class PostgresRows {
     this.catalog = catalog;
     this.config = config;
     this.events = new ChangeEvents(config);
+    this.needed = VisibleColumns.neededBy(config);
   }
 
   Page<Stored> read(OutboxName outbox, long after, long until, long[] skipped, Position offset)
@@ -124,7 +117,8 @@ final class PostgresRows {
 
   private final class Reader {
     private final OutboxName outbox;
-    private Map<String, ColumnType> types = Map.of();
+    private VisibleColumns visible = VisibleColumns.NONE;
+    private List<Column> definitions = List.of();
     private ChangeEvents.@Nullable Table table;
     private int limit = FIRST_ROWS;
     private @Nullable Flush flush;
@@ -156,7 +150,7 @@ final class PostgresRows {
               until,
               limit,
               isWanted,
-              types.entrySet().stream()
+              visible.types().entrySet().stream()
                   .map(column -> selected(column.getKey(), column.getValue(), isWanted))
                   .collect(Collectors.joining(", ")),
               outbox.quotedName(),
@@ -172,20 +166,9 @@ final class PostgresRows {
     }
 
     private void begin() throws SQLException {
-      Map<String, ColumnType> found = new LinkedHashMap<>();
-      try (Statement statement = database.jdbc().createStatement()) {
-        boolean isQuery = statement.execute(BEGIN.formatted(outbox.quotedName()));
-        while (!isQuery) {
-          isQuery = statement.getMoreResults();
-        }
-        PgResultSet columns = statement.getResultSet().unwrap(PgResultSet.class);
-        for (int i = 1; i <= columns.getMetaData().getColumnCount(); i++) {
-          found.put(
-              columns.getMetaData().getColumnLabel(i), ColumnType.withOid(columns.getColumnOID(i)));
-        }
-      }
-      if (!found.equals(types)) {
-        types = found;
+      VisibleColumns found = VisibleColumns.begin(database, outbox, config.publication(), needed);
+      if (!found.equals(visible)) {
+        visible = found;
         table = null;
       }
     }
@@ -216,17 +199,19 @@ final class PostgresRows {
     CdcEvent eventOf(ByteBuffer row, Position offset) throws SQLException {
       ChangeEvents.Table known = table;
       if (known == null) {
-        known =
-            events.table(
-                outbox.schema(),
-                outbox.name(),
-                types,
-                catalog.columns(outbox.schema(), outbox.name()));
+        Map<String, Column> columns = catalog.columns(outbox.schema(), outbox.name());
+        known = events.table(outbox.schema(), outbox.name(), visible.types(), columns);
         table = known;
+        definitions =
+            visible.types().keySet().stream()
+                .map(name -> columns.getOrDefault(name, Column.UNKNOWN))
+                .toList();
       }
-      @Nullable Object[] values = new Object[types.size()];
+      @Nullable Object[] values = new Object[definitions.size()];
       for (int i = 0; i < values.length; i++) {
-        values[i] = known.types().get(i).read(row);
+        ColumnType type = known.types().get(i);
+        Object value = type.read(row);
+        values[i] = value == null ? null : definitions.get(i).fit(type, value);
       }
       return events.storedRow(known, values, offset, CdcEvent.Source.TABLE);
     }

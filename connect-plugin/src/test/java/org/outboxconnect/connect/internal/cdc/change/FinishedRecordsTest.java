@@ -142,7 +142,7 @@ class FinishedRecordsTest {
     types.put("position", ColumnType.BIGINT);
     types.put("transient", ColumnType.BOOLEAN);
     Map<String, Column> columns = new HashMap<>(Column.OF_AN_OUTBOX);
-    columns.put("headers", new Column(false, "'{}'::jsonb"));
+    columns.put("headers", new Column(false, "'{}'::jsonb", -1));
     return events.table("public", "outbox", types, columns);
   }
 
