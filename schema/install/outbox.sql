@@ -8091,7 +8091,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 43 -- of Outbox Connect
+  SELECT 44 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -8507,11 +8507,15 @@ BEGIN
   END IF;
   PERFORM set_config({{decided}}, int8range(NEW.position, own_last, '[]')::text, true);
   RETURN NULL;
-EXCEPTION WHEN OTHERS OR assert_failure THEN
+EXCEPTION WHEN insufficient_resources OR io_error THEN
+  RAISE; -- The record of the failure could lack disk or memory too, and the writer can retry.
+WHEN OTHERS OR assert_failure THEN
   PERFORM set_config({{decided}}, int8range(NULL, last_drawn, '[]')::text, true);
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
-  EXCEPTION WHEN OTHERS THEN
+  EXCEPTION WHEN insufficient_resources OR io_error THEN
+    RAISE;
+  WHEN OTHERS THEN
     RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: do not make a transaction read-only after it has appended an event]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
   END;
   RETURN NULL;

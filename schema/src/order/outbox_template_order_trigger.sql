@@ -110,11 +110,15 @@ BEGIN
   END IF;
   PERFORM set_config({{decided}}, int8range(NEW.position, own_last, '[]')::text, true);
   RETURN NULL;
-EXCEPTION WHEN OTHERS OR assert_failure THEN
+EXCEPTION WHEN insufficient_resources OR io_error THEN
+  RAISE; -- The record of the failure could lack disk or memory too, and the writer can retry.
+WHEN OTHERS OR assert_failure THEN
   PERFORM set_config({{decided}}, int8range(NULL, last_drawn, '[]')::text, true);
   BEGIN
     INSERT INTO {{unmoved}} VALUES (coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass), clock_timestamp(), NEW.position, SQLSTATE);
-  EXCEPTION WHEN OTHERS THEN
+  EXCEPTION WHEN insufficient_resources OR io_error THEN
+    RAISE;
+  WHEN OTHERS THEN
     RAISE WARNING 'The events in %.% may not have the order of commits. [Hint: do not make a transaction read-only after it has appended an event]', TG_TABLE_SCHEMA, TG_TABLE_NAME;
   END;
   RETURN NULL;

@@ -1,6 +1,7 @@
 package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.sql.Connection;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The trigger outbox_order. In each test, one transaction stays open while others commit. */
@@ -199,6 +201,29 @@ class CommitOrderIT {
     assertThat(order("outbox")).isEqualTo("1 2 3");
     assertThat(problem()).isEqualTo("order_move_failed");
     assertThat(database.texts("TABLE outbox_unmoved")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "53100, BEFORE UPDATE ON outbox",
+    "53200, BEFORE UPDATE ON outbox",
+    "53100, BEFORE INSERT ON outbox_unmoved"
+  })
+  void should_fail_the_commit_if_the_move_or_its_record_lacks_disk_or_memory(
+      String state, String event) throws Exception {
+    database.run(
+        "SELECT outbox_set_relay('polling')",
+        FAILS + "CREATE TRIGGER own AFTER UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION fails()",
+        "CREATE FUNCTION lacks() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE SQLSTATE '%s'; END $$"
+            .formatted(state),
+        "CREATE TRIGGER scarce %s FOR EACH ROW EXECUTE FUNCTION lacks()".formatted(event));
+    Sql.run(slow, write("a", 2));
+    database.run(write("a", 1));
+
+    assertThatThrownBy(slow::commit)
+        .isInstanceOfSatisfying(
+            SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(state));
+    assertThat(order("outbox")).isEqualTo("1");
   }
 
   @Test
