@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.util.List;
 import javax.sql.DataSource;
 import liquibase.Scope;
+import liquibase.changelog.FastCheckService;
 import liquibase.command.CommandScope;
 import liquibase.database.Database;
 import liquibase.database.DatabaseFactory;
@@ -19,17 +20,16 @@ import org.outboxconnect.schema.SchemaScripts.Script;
 import org.outboxconnect.testing.Manual;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Runs all migrations of outbox and inbox as a role, in the first schema of its search path. */
+/** Runs all migrations of outbox and inbox as a role, in the schema outbox_connect. */
 enum MigrationTool {
   PSQL {
     @Override
-    void migrate(TestDatabase database, String role, String password, String schema)
-        throws Exception {
+    void migrate(TestDatabase database, String role, String password) throws Exception {
       Shell shell =
           new Shell(database.server(), database.name())
               .with("PGUSER", role)
               .with("PGPASSWORD", password)
-              .with("PGOPTIONS", "-c search_path=" + schema);
+              .with("PGOPTIONS", "-c search_path=outbox_connect");
       for (Script script : SchemaScripts.OUTBOX.scripts()) {
         shell.psql("-1", "-f", "schema/migrations/outbox/" + script.name());
       }
@@ -42,16 +42,17 @@ enum MigrationTool {
   /** The loop is that of install.md. The second run must find nothing to do. */
   FLYWAY {
     @Override
-    void migrate(TestDatabase database, String role, String password, String schema) {
-      DataSource dataSource = dataSource(database, role, password, schema);
+    void migrate(TestDatabase database, String role, String password) {
+      DataSource dataSource = dataSource(database, role, password);
       for (int run = 0; run < 2; run++) {
         // sample: flyway
         for (String part : List.of("outbox", "inbox")) {
           Flyway.configure()
               .dataSource(dataSource)
+              .schemas("outbox_connect")
               .locations("classpath:org/outboxconnect/schema/migrations/" + part)
               .table(part + "_schema_history")
-              .baselineOnMigrate(true) // your tables already exist
+              .baselineOnMigrate(true) // the schema may already have tables
               .baselineVersion("0")
               .load()
               .migrate();
@@ -64,36 +65,61 @@ enum MigrationTool {
   /** The change sets follow install.md. The second run must find nothing to do. */
   LIQUIBASE {
     @Override
-    void migrate(TestDatabase database, String role, String password, String schema)
-        throws Exception {
-      Path folder = Files.createTempDirectory("liquibase");
-      Path changelog = Files.writeString(folder.resolve("changelog.xml"), changeLog());
-      ResourceAccessor files =
-          new CompositeResourceAccessor(
-              new DirectoryResourceAccessor(folder), new ClassLoaderResourceAccessor());
-      try (Connection connection = dataSource(database, role, password, schema).getConnection()) {
-        Database liquibase =
-            DatabaseFactory.getInstance()
-                .findCorrectDatabaseImplementation(new JdbcConnection(connection));
-        for (int run = 0; run < 2; run++) {
-          Scope.child(
-              Scope.Attr.resourceAccessor,
-              files,
-              () ->
-                  new CommandScope("update")
-                      .addArgumentValue("changelogFile", "changelog.xml")
-                      .addArgumentValue("database", liquibase)
-                      .execute());
-        }
-      } finally {
-        Files.delete(changelog);
-        Files.delete(folder);
-      }
+    void migrate(TestDatabase database, String role, String password) throws Exception {
+      update(database, role, password, changeLog());
     }
   };
 
-  abstract void migrate(TestDatabase database, String role, String password, String schema)
-      throws Exception;
+  abstract void migrate(TestDatabase database, String role, String password) throws Exception;
+
+  /** Installs the outbox up to V40, with this tool's history. */
+  void migrateOutboxTo40(TestDatabase database, String role, String password) throws Exception {
+    if (this == LIQUIBASE) {
+      String all = changeLog();
+      String first = all.substring(0, all.indexOf("<changeSet id=\"outbox-41\""));
+      update(database, role, password, first + "</databaseChangeLog>");
+      // Liquibase remembers that a change log of this name was up to date.
+      Scope.getCurrentScope().getSingleton(FastCheckService.class).clearCache();
+      return;
+    }
+    Flyway.configure()
+        .dataSource(dataSource(database, role, password))
+        .schemas("outbox_connect")
+        .locations("classpath:org/outboxconnect/schema/migrations/outbox")
+        .table("outbox_schema_history")
+        .target("40")
+        .load()
+        .migrate();
+  }
+
+  private static void update(TestDatabase database, String role, String password, String xml)
+      throws Exception {
+    Path folder = Files.createTempDirectory("liquibase");
+    Path changelog = Files.writeString(folder.resolve("changelog.xml"), xml);
+    ResourceAccessor files =
+        new CompositeResourceAccessor(
+            new DirectoryResourceAccessor(folder), new ClassLoaderResourceAccessor());
+    PGSimpleDataSource source = dataSource(database, role, password);
+    source.setCurrentSchema("outbox_connect");
+    try (Connection connection = source.getConnection()) {
+      Database liquibase =
+          DatabaseFactory.getInstance()
+              .findCorrectDatabaseImplementation(new JdbcConnection(connection));
+      for (int run = 0; run < 2; run++) {
+        Scope.child(
+            Scope.Attr.resourceAccessor,
+            files,
+            () ->
+                new CommandScope("update")
+                    .addArgumentValue("changelogFile", "changelog.xml")
+                    .addArgumentValue("database", liquibase)
+                    .execute());
+      }
+    } finally {
+      Files.delete(changelog);
+      Files.delete(folder);
+    }
+  }
 
   /** Repeats the documented change set for each migration. */
   private static String changeLog() {
@@ -112,7 +138,7 @@ enum MigrationTool {
       for (Script script : scripts.scripts()) {
         version++;
         xml.append(
-            changeSet
+            (version == 41 ? Manual.only("docs/guides/install.md", "change-set-41") : changeSet)
                 .replace("outbox-1", part + "-" + version)
                 .replace("outbox/V1__outbox.sql", part + "/" + script.name()));
       }
@@ -120,13 +146,11 @@ enum MigrationTool {
     return xml.append("</databaseChangeLog>").toString();
   }
 
-  private static DataSource dataSource(
-      TestDatabase database, String role, String password, String schema) {
+  static PGSimpleDataSource dataSource(TestDatabase database, String role, String password) {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl(database.server().jdbcUrl(database.name()));
     source.setUser(role);
     source.setPassword(password);
-    source.setCurrentSchema(schema);
     return source;
   }
 }

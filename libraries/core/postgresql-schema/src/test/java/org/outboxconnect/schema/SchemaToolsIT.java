@@ -1,14 +1,21 @@
 package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.outboxconnect.schema.Event.anEvent;
 
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
@@ -43,23 +50,68 @@ class SchemaToolsIT {
   @ValueSource(booleans = {true, false})
   void should_let_flyway_install_with_the_baseline(boolean isEmpty) throws Exception {
     try (TestDatabase database = TestDatabase.empty(18)) {
+      database.run("SET search_path = outbox_connect");
       if (!isEmpty) {
         database.run(
-            "CREATE TABLE outbox_copies (note text)", "GRANT SELECT ON outbox_copies TO PUBLIC");
+            "CREATE SCHEMA outbox_connect",
+            "CREATE TABLE outbox_copies (note text)",
+            "GRANT SELECT ON outbox_copies TO PUBLIC");
       }
       String own = "SELECT oid, relowner, relacl FROM pg_class WHERE relname = 'outbox_copies'";
       List<String> before = database.texts(own);
 
       MigrationTool.FLYWAY.migrate(
-          database, database.server().user(), database.server().password(), "public");
+          database, database.server().user(), database.server().password());
 
-      assertThat(database.texts("SELECT type FROM outbox_schema_history ORDER BY installed_rank"))
+      assertThat(
+              database.texts(
+                  "SELECT type FROM outbox_schema_history WHERE type <> 'SCHEMA' ORDER BY installed_rank"))
           .startsWith("SQL_BASELINE");
       assertThat(
               database.texts(
                   "SELECT outbox_installed_version(), to_regproc('outbox_mark_published')"))
           .containsExactly(SchemaScripts.OUTBOX.scripts().size() + "|null");
       assertThat(database.texts(own)).isEqualTo(before);
+    }
+  }
+
+  /** A writer's commit reads outbox_slots, which V41 locks before it waits for that writer. */
+  @ParameterizedTest
+  @EnumSource(names = {"FLYWAY", "LIQUIBASE"})
+  @Tag("extended")
+  void should_let_an_open_writer_commit_while_a_tool_applies_v41(MigrationTool tool)
+      throws Exception {
+    try (TestDatabase database = TestDatabase.empty(19);
+        Connection writer = database.connect();
+        ExecutorService threads = Executors.newCachedThreadPool()) {
+      String admin = database.server().user();
+      database.run("CREATE SCHEMA outbox_connect", "SET search_path = outbox_connect");
+      tool.migrateOutboxTo40(database, admin, database.server().password());
+      String write = "SELECT outbox_connect.outbox_append('order', 'a', 'Placed', '1')";
+      writer.setAutoCommit(false);
+      Sql.run(writer, "SET LOCAL lock_timeout = '3s'", write);
+      database.run(write);
+
+      Future<?> upgrade =
+          threads.submit(() -> {
+            tool.migrate(database, admin, database.server().password());
+            return null;
+          });
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofMillis(20))
+          .pollInSameThread()
+          .until(() ->
+              !database
+                  .texts(
+                      "SELECT 1 FROM pg_locks WHERE relation = 'outbox'::regclass AND NOT granted")
+                  .isEmpty());
+      writer.commit();
+      upgrade.get();
+
+      assertThat(database.texts("SELECT count(first_position) FROM outbox"))
+          .as("the rows that have moved without waiting for three seconds")
+          .containsExactly("1");
     }
   }
 
@@ -110,23 +162,31 @@ class SchemaToolsIT {
       database.run(
           "DROP ROLE IF EXISTS " + OWNER,
           "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(OWNER, PASSWORD),
-          "CREATE SCHEMA app AUTHORIZATION " + OWNER);
+          "CREATE SCHEMA outbox_connect AUTHORIZATION " + OWNER,
+          "GRANT CREATE ON SCHEMA public TO " + OWNER,
+          "ALTER DEFAULT PRIVILEGES FOR ROLE %s IN SCHEMA public GRANT ALL ON TABLES TO pg_signal_backend"
+              .formatted(OWNER));
 
-      tool.migrate(database, OWNER, PASSWORD, "app");
+      tool.migrate(database, OWNER, PASSWORD);
 
-      database.run("SET search_path = app");
+      database.run("SET search_path = outbox_connect");
       SchemaScripts.ADMIN.apply(database.admin());
       assertDelivered(database);
+      assertThat(
+              database.texts(
+                  "SELECT relname FROM pg_class, aclexplode(relacl) WHERE grantee = 'pg_signal_backend'::regrole"))
+          .as("the tables with the default privileges of the application's schema")
+          .isEmpty();
     }
   }
 
   private static void assertDelivered(TestDatabase database) throws SQLException {
-    Event.call(database.admin(), "app.outbox_append", anEvent());
+    Event.call(database.admin(), "outbox_connect.outbox_append", anEvent());
     Event.write(database.admin(), anEvent());
 
     assertThat(DecodedInserts.next(database.admin())).hasSize(2);
-    assertThat(database.texts("SELECT id FROM app.outbox")).hasSize(2);
-    assertThat(database.texts("SELECT * FROM app.inbox")).isEmpty();
+    assertThat(database.texts("SELECT id FROM outbox_connect.outbox")).hasSize(2);
+    assertThat(database.texts("SELECT * FROM outbox_connect.inbox")).isEmpty();
     assertThat(
             database.texts(
                 "SELECT DISTINCT proowner::regrole FROM pg_proc WHERE proname LIKE 'outbox%'"))
