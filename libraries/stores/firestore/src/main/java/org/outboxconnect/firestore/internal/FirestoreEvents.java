@@ -7,7 +7,6 @@ import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.DocumentSnapshot;
 import com.google.cloud.firestore.FieldMask;
-import com.google.cloud.firestore.FieldPath;
 import com.google.cloud.firestore.FieldValue;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.ListenerRegistration;
@@ -181,7 +180,7 @@ final class FirestoreEvents extends FirestoreState {
 
   @Override
   public Cursor scan(OutboxAdmin.Selection selection) {
-    return new Pages(store, events.orderBy(FieldPath.documentId()), false, PAGE);
+    return new Pages(store, events, false, PAGE);
   }
 
   static Item item(DocumentSnapshot document) {

@@ -1,6 +1,7 @@
 package org.outboxconnect.firestore.internal;
 
 import com.google.cloud.Timestamp;
+import com.google.cloud.firestore.FieldPath;
 import com.google.cloud.firestore.Query;
 import com.google.cloud.firestore.QuerySnapshot;
 import com.google.cloud.firestore.TransactionOptions;
@@ -29,8 +30,19 @@ final class Pages implements Cursor {
   Pages(FirestoreStore store, Query query, boolean isSnapshot, int size) {
     this.store = store;
     this.size = size;
-    this.next = query.select(StoredForm.SUMMARY.toArray(String[]::new)).limit(size);
+    this.next = firstPage(query, size);
     this.isSnapshot = isSnapshot;
+  }
+
+  /**
+   * Returns the query of the first page. It also orders by the document's ID, because the later
+   * pages continue in that order, and the Enterprise edition does not add it by itself.
+   */
+  static Query firstPage(Query query, int size) {
+    return query
+        .orderBy(FieldPath.documentId())
+        .select(StoredForm.SUMMARY.toArray(String[]::new))
+        .limit(size);
   }
 
   @Override
