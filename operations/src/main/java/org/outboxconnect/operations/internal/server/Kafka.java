@@ -106,7 +106,6 @@ public final class Kafka implements AutoCloseable {
     all.put("allow.auto.create.topics", "false");
     all.put("isolation.level", "read_committed");
     all.put("auto.offset.reset", "earliest");
-    all.put("fetch.max.wait.ms", "100");
     all.putAll(overrides);
     return create(
         () -> new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
