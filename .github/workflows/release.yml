@@ -80,6 +80,7 @@ jobs:
       - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site
+          retention-days: 30 # as long as a failed job can be run again; the default is one day
 
   # The last check: Maven Central validates the signed bundle, and keeps it private.
   stage-libraries:
