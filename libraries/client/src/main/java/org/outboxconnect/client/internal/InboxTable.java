@@ -86,7 +86,7 @@ public interface InboxTable<X extends Exception> {
       }
     }
     requireExplained(refused, owners, recorded);
-    return recorded;
+    return List.copyOf(recorded);
   }
 
   /** Returns the hashes of the rows that have the entries' IDs. */
