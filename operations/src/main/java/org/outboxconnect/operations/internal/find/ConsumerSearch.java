@@ -108,10 +108,11 @@ final class ConsumerSearch {
     List<Outcome> outcomes = new ArrayList<>();
     deliveries.forEach((delivery, copies) -> {
       for (Step step : stepsOf(inbox, copies, trail)) {
+        Step named = trail.naming(copies.getFirst(), step);
         outcomes.add(
             new Outcome(
                 delivery,
-                delivery.replay().map(id -> step.about("replay " + id)).orElse(step),
+                delivery.replay().map(id -> named.about("replay " + id)).orElse(named),
                 copies));
       }
     });

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.client.internal.RecordIds;
+import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
@@ -121,6 +122,13 @@ record Copy(
   /** Whether the record has this key, which is given as an inbox stores it for a dead letter. */
   boolean hasKey(String text) {
     return text.equals("0x" + key) || HexFormat.of().formatHex(text.getBytes(UTF_8)).equals(key);
+  }
+
+  /** Names the record among those that share its ID. */
+  String keyAndType() {
+    String text =
+        key == null ? "no key" : "key " + Envelope.aggregateIdOf(HexFormat.of().parseHex(key));
+    return type == null ? text : text + ", " + type;
   }
 
   /** Whether a consumer takes the two for the same event. A missing type matches any type. */

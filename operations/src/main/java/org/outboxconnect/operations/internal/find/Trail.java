@@ -20,7 +20,11 @@ import org.outboxconnect.operations.internal.undelivered.Value;
 /** What the search has found out about one event. */
 final class Trail {
 
+  /** The most copies with one key and event type that are shown. */
   private static final int MAX_COPIES = 20;
+
+  /** The most records with one ID that are followed. */
+  private static final int MAX_RECORDS = 1000;
 
   /** The event's ID, or the position of a record that has none. */
   final String id;
@@ -32,7 +36,7 @@ final class Trail {
   /** The topics that the event's rows name. */
   final Set<String> topics = new TreeSet<>();
 
-  /** Why no copy was found; null if there is one, or if the outbox explains its absence. */
+  /** Why a copy is missing; null if none is, or if the outbox explains its absence. */
   @Nullable Step missingCopy;
 
   @Nullable Instant createdAt;
@@ -58,11 +62,21 @@ final class Trail {
     if (copies.contains(copy)) {
       return;
     }
-    if (copies.size() < MAX_COPIES) {
+    if (copies.stream().filter(copy::matches).count() >= MAX_COPIES) {
+      omittedCopies++;
+    } else if (copies.size() < MAX_RECORDS) {
       copies.add(copy);
     } else {
-      omittedCopies++;
+      String why =
+          "only the first %d records with this ID were followed. [Hint: search with --key]"
+              .formatted(MAX_RECORDS);
+      missingCopy = new Step(null, "kafka", null, Step.State.UNKNOWN, null, null, why, null);
     }
+  }
+
+  /** Returns a step with its record's key and event type, if other records share the ID. */
+  Step naming(Copy copy, Step step) {
+    return copies.stream().allMatch(copy::matches) ? step : step.about(copy.keyAndType());
   }
 
   /** Takes the trace ID from a W3C header {@code traceparent}. */
@@ -107,7 +121,7 @@ final class Trail {
       boolean isFirst =
           earlier.stream()
               .noneMatch(other -> other.topic().equals(copy.topic()) && other.matches(copy));
-      steps.add(copy.toStep(isFirst));
+      steps.add(naming(copy, copy.toStep(isFirst)));
       earlier.add(copy);
     }
     Optional.ofNullable(missingCopy).ifPresent(steps::add);

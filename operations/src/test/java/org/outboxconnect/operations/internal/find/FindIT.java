@@ -218,6 +218,26 @@ class FindIT {
   }
 
   @Test
+  void should_follow_and_name_each_of_many_records_that_share_an_id() throws Exception {
+    db.installSchema();
+    Installation.broker().createTopic(db.topic(), 1);
+    String id = Uuid7.SHARED.next().toString();
+    for (int key = 1; key <= 30; key++) {
+      send("k-" + key, id, key == 30 ? "poison" : "fine");
+    }
+    try (InboxConsumer consumer = consume(db.topic())) {
+      db.await("SELECT count(*) = 1 FROM inbox_parked");
+    }
+    db.ctl().run("dead-letters", "discard", id, "--yes").exits(0);
+
+    JsonNode found = find(1, "--id", id, "--topic", db.topic());
+
+    assertThat(way(found)).filteredOn("consumer applied"::equals).hasSize(29);
+    assertThat(way(found)).endsWith("consumer unknown");
+    assertThat(found.findValuesAsText("detail").getLast()).startsWith("key k-30");
+  }
+
+  @Test
   void should_tell_records_with_one_text_id_apart() throws Exception {
     db.installSchema();
     Installation.broker().createTopic(db.topic(), 1);
