@@ -30,7 +30,7 @@ public final class ReplayCopies {
         replay.put(name, new String(header.value(), UTF_8));
       }
     }
-    return replay;
+    return Map.copyOf(replay);
   }
 
   /**
