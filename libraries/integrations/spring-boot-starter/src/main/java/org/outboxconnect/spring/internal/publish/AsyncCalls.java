@@ -99,7 +99,8 @@ final class AsyncCalls implements BeanPostProcessor {
       return new Call(thread, Caller.AFTER_TRANSACTION, null);
     } else if (innermost != null && !innermost.execution.isReadOnly()) {
       boolean isSuspended = !TransactionSynchronizationManager.isActualTransactionActive();
-      return new Call(thread, Caller.IN_TRANSACTION, isSuspended ? null : innermost.newAsyncCall());
+      return new Call(
+          thread, Caller.IN_TRANSACTION, isSuspended ? null : innermost.asyncWrites.newCall());
     }
     return new Call(thread, caller(), CALL.get().handover);
   }

@@ -3,7 +3,6 @@ package org.outboxconnect.spring.internal.publish;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.AbortedTransactionException;
@@ -55,14 +52,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
   final DeferredSends sends = new DeferredSends();
-
-  /** The writes of the events that this transaction's {@code @Async} methods have published. */
-  private final Handover<Runnable> handover = new Handover<>();
-
-  /** The numbers of the {@code @Async} calls that a rollback to a savepoint has undone. */
-  private final BitSet undoneCalls = new BitSet();
-
-  private int asyncCalls;
+  final AsyncWrites asyncWrites = new AsyncWrites();
 
   /**
    * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates}
@@ -304,32 +294,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private void writeWaiting() {
     try {
       if (!isMissingEvent()) {
-        writeHandedOver(Runnable::run);
+        asyncWrites.writeWaiting();
         sends.writeLast();
       }
     } catch (RuntimeException e) {
       throw refuse(e);
-    }
-  }
-
-  /**
-   * Returns the {@link Handover#offer} for a new call of an {@code @Async} method. Another thread
-   * reads {@link #undoneCalls} only after the commit, which the handover's lock publishes.
-   */
-  Predicate<Runnable> newAsyncCall() {
-    int call = asyncCalls++;
-    return write ->
-        handover.offer(() -> {
-          if (!undoneCalls.get(call)) {
-            write.run();
-          }
-        })
-            || undoneCalls.get(call);
-  }
-
-  private void writeHandedOver(Consumer<Runnable> runner) {
-    for (Runnable write = handover.poll(); write != null; write = handover.poll()) {
-      runner.accept(write);
     }
   }
 
@@ -431,7 +400,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public void savepoint(Object savepoint) {
     savepoints.put(
-        savepoint, new Saved(Map.copyOf(afterCommit), locks.size(), sends.size(), asyncCalls));
+        savepoint,
+        new Saved(Map.copyOf(afterCommit), locks.size(), sends.size(), asyncWrites.nextCall()));
   }
 
   /**
@@ -446,7 +416,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       afterCommit = new HashMap<>(saved.afterCommit);
       locks.stream().skip(saved.locks).toList().forEach(locks::remove);
       sends.discardFrom(saved.sends);
-      undoneCalls.set(saved.asyncCalls, asyncCalls);
+      asyncWrites.undoFrom(saved.asyncCalls);
     }
   }
 
@@ -508,15 +478,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       DataSources.of(manager).ifPresent(this::rollBack);
     }
     // Ask Hibernate too, because Spring reports an unknown outcome after some failures of a flush.
-    handover.close(
+    asyncWrites.close(
         hasRolledBack() || isIncomplete || (hibernate != null && hibernate.hasRolledBack));
-    writeHandedOver(write -> {
-      try {
-        write.run();
-      } catch (RuntimeException | Error e) {
-        Handover.reportLoss(e);
-      }
-    });
   }
 
   /**
