@@ -318,6 +318,7 @@ final class Deployment {
       }
       Map<String, String> config = wanted.config();
       TopicReplicas.applyTo(config, context, options);
+      omitIdleStandby(config);
       worker.precheck(wanted, login.setsPassword());
       connectors.add(wanted);
       plan.step(
@@ -380,16 +381,41 @@ final class Deployment {
     result.config().putAll(changes);
     options.applySettings(result.config());
     if (readers.confirmed().contains(connector)) {
-      options.chooseTasks(result.config());
+      chooseTasks(result.config());
     }
     return result;
+  }
+
+  /**
+   * Chooses the tasks of an existing connector. A second task that it already has stays, because an
+   * exactly-once worker fences all earlier tasks when their number changes.
+   */
+  private void chooseTasks(Map<String, String> config) {
+    boolean hadOneTask = "1".equals(config.get(TASKS));
+    options.chooseTasks(config);
+    if (hadOneTask) {
+      omitIdleStandby(config);
+    }
+  }
+
+  /**
+   * Leaves a connector one task on an exactly-once worker. A standby cannot take over there, and
+   * both tasks fail if Kafka does not allow its transactional ID.
+   */
+  private void omitIdleStandby(Map<String, String> config) {
+    if (!options.sets(TASKS)
+        && "2".equals(config.get(TASKS))
+        && new ConnectorModel(config).supportsStandby()
+        && worker.acceptsExactlyOnce(requireNonNull(config.get(CLASS)))) {
+      config.put(TASKS, "1");
+    }
   }
 
   /** Returns the settings with which a connector of another class runs as OutboxCdcSource. */
   private Rendered onCdcSource(Connector connector) {
     Rendered result = withOptions(connector);
     moveToCdcSource(result, worker, options.sets("value.converter"));
-    options.chooseTasks(result.config());
+    chooseTasks(result.config());
     if (isMoved(connector)) {
       OneTableMove.complete(result.config(), Presets.of(Relay.CDC, List.of()), options);
     }

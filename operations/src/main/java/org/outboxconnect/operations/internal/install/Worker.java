@@ -41,6 +41,16 @@ record Worker(Context context, Relay relay) {
   }
 
   /**
+   * Whether the worker accepts a connector of this class that requires exactly-once delivery.
+   * Connect reports its setting {@code exactly.once.source.support} in no other way.
+   */
+  boolean acceptsExactlyOnce(String type) {
+    String key = "exactly.once.support";
+    Map<String, String> probe = Map.of("name", "probe", "connector.class", type, key, "required");
+    return !context.connect().validate(probe).containsKey(key);
+  }
+
+  /**
    * Refuses, before the plan's first change, the errors that no step of the plan removes: an
    * invalid setting, a reference that the worker cannot resolve, and a server that it cannot reach.
    *

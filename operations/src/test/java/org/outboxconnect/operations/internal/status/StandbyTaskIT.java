@@ -49,10 +49,11 @@ class StandbyTaskIT {
     worker.createContext(
         "/",
         exchange -> {
+          String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
           exchange.sendResponseHeaders(200, 0);
           exchange
               .getResponseBody()
-              .write(answer(exchange.getRequestURI().getPath()).getBytes(UTF_8));
+              .write(answer(exchange.getRequestURI().getPath(), body).getBytes(UTF_8));
           exchange.close();
         });
     worker.start();
@@ -127,13 +128,17 @@ class StandbyTaskIT {
             .formatted(connector, first, second);
   }
 
-  private String answer(String path) {
+  private String answer(String path, String body) {
     return switch (path) {
       case "/connectors" ->
           "{\"outbox\":{\"info\":{\"config\":%s},\"status\":%s}}"
               .formatted(Json.text(config), status);
       case "/connectors/outbox/config" -> Json.text(config);
       case "/connectors/outbox/status" -> status;
+      case "/connector-plugins/org.outboxconnect.connect.OutboxCdcSource/config/validate" ->
+          body.contains("required")
+              ? "{\"configs\":[{\"value\":{\"name\":\"exactly.once.support\",\"errors\":[\"off\"]}}]}"
+              : "{}";
       default -> "{}";
     };
   }
