@@ -187,12 +187,14 @@ final class ConsumerSearch {
   private static List<Step> stepsBeside(
       Step applied, Optional<Step> failed, String consumer, Trail trail) {
     Step letter = failed.filter(step -> step.state() == Step.State.DEAD_LETTER).orElse(null);
-    if (letter != null && letter.isAfter(applied)) {
-      return List.of(applied, letter);
-    } else if (letter == null || letter.next() == null) {
+    if (letter == null) {
       return List.of(applied);
+    } else if (letter.isAfter(applied)) {
+      return List.of(applied, letter);
     } else if (trail.copies.stream().anyMatch(copy -> copy.replayFor(consumer).isPresent())) {
       return List.of(letter); // The replay has inserted the row, and has a step of its own.
+    } else if (letter.next() == null) {
+      return List.of(applied);
     }
     return List.of(letter.about("discard it, because a duplicate has been applied"), applied);
   }
