@@ -23,7 +23,7 @@ class InboxMetricsTest {
 
   @Test
   void should_show_every_meter_as_zero_before_anything_happens() {
-    assertThat(values()).hasSize(16).allSatisfy((name, value) -> assertThat(value).isZero());
+    assertThat(values()).hasSize(17).allSatisfy((name, value) -> assertThat(value).isZero());
     assertThat(values())
         .containsOnlyKeys(
             "outbox.inbox.messages first_time",
@@ -38,6 +38,7 @@ class InboxMetricsTest {
             "outbox.inbox.dead.letters unreadable",
             "outbox.inbox.dead.letters waits",
             "outbox.inbox.dead.letters reused_id",
+            "outbox.inbox.follow.ups.dropped",
             "outbox.inbox.database.troubles",
             "outbox.inbox.payload.store.failures",
             "outbox.inbox.partitions",
