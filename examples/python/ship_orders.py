@@ -30,7 +30,7 @@ def ship_orders(connection, bootstrap_servers):
 
 
 def ship(connection, record):
-    headers = {name: value.decode() for name, value in record.headers() if value is not None}
+    headers = {name: value.decode(errors="replace") for name, value in record.headers() if value is not None}
     event_id = headers["eventId"]
     order_id = record.key().decode()
     with connection.transaction():

@@ -105,6 +105,9 @@ class OtherLanguagesIT {
         """);
     run(PYTHON + " typed.py");
 
+    try (TopicReader reader = PIPELINE.reader("order.events")) {
+      reader.await(1); // The example fails while its topic does not exist.
+    }
     assertShippedOnce(PYTHON + " ship_orders.py", "psycopg");
     try (TopicReader reader = PIPELINE.reader("typed.events")) {
       assertThat(reader.await(3))
