@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.DocumentReference;
+import com.google.cloud.firestore.DocumentSnapshot;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.Transaction;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.internal.InboxEntry;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.firestore.internal.Calls;
+import org.outboxconnect.firestore.internal.EventKeys;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
 
 /**
@@ -69,16 +71,33 @@ public final class FirestoreInbox {
    */
   public <X extends Exception> InboxOutcome apply(
       Transaction transaction, UUID id, Handler<X> handler) throws X {
-    DocumentReference entry = inbox.document(prefix + requireNonNull(id, "id"));
-    if (id.equals(InboxEntry.FOR_ANOTHER)
-        || reads.of(transaction, List.of(entry)).get(0).exists()) {
+    if (requireNonNull(id, "id").equals(InboxEntry.FOR_ANOTHER)) {
+      return InboxOutcome.DUPLICATE;
+    }
+    List<DocumentReference> entries = entriesOf(id);
+    if (reads.of(transaction, entries).stream().anyMatch(DocumentSnapshot::exists)) {
       return InboxOutcome.DUPLICATE;
     }
     handler.run();
     transaction.set(
-        entry,
+        entries.get(0),
         Map.<String, Object>of(
             StoredForm.EXPIRES_AT, Calls.timestamp(Instant.now().plus(retention))));
     return InboxOutcome.FIRST_TIME;
+  }
+
+  /**
+   * Returns the documents that can record an event, beginning with the one to write. An inbox of an
+   * earlier release gets {@linkplain EventKeys hashed keys} only when an operator adds the field to
+   * its marker, because a consumer of that release would not find them.
+   */
+  private List<DocumentReference> entriesOf(UUID id) {
+    DocumentReference plain = inbox.document(prefix + id);
+    DocumentReference hashed = inbox.document(prefix + EventKeys.of(id.toString()));
+    Boolean hasPlainKeys = reads.requireMarker().getBoolean(EventKeys.HAS_PLAIN_KEYS);
+    if (hasPlainKeys == null) {
+      return List.of(plain, hashed);
+    }
+    return hasPlainKeys ? List.of(hashed, plain) : List.of(hashed);
   }
 }

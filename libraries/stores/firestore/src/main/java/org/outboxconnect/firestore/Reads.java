@@ -6,6 +6,7 @@ import com.google.cloud.firestore.DocumentSnapshot;
 import com.google.cloud.firestore.Transaction;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.firestore.internal.Calls;
 
 /**
@@ -18,7 +19,8 @@ final class Reads {
 
   private final String what;
   private final DocumentReference marker;
-  private volatile long installedUntilNanos = System.nanoTime();
+  private volatile @Nullable DocumentSnapshot installed;
+  private volatile long installedUntilNanos;
 
   Reads(String what, DocumentReference marker) {
     this.what = what;
@@ -30,17 +32,7 @@ final class Reads {
    * outbox or inbox is not installed.
    */
   List<DocumentSnapshot> of(Transaction transaction, List<DocumentReference> documents) {
-    long now = System.nanoTime();
-    if (now - installedUntilNanos >= 0) {
-      // The marker document shows that the outbox or inbox is installed. It is read outside the
-      // transaction, because a read inside the transaction would lock that document.
-      if (!Calls.await(marker.get()).exists()) {
-        throw new IllegalStateException(
-            "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"
-                .formatted(what));
-      }
-      installedUntilNanos = now + VALID_NANOS;
-    }
+    requireMarker();
     ApiFuture<List<DocumentSnapshot>> read;
     try {
       read = transaction.getAll(documents.toArray(DocumentReference[]::new));
@@ -51,5 +43,24 @@ final class Reads {
           afterWrite);
     }
     return Calls.await(read);
+  }
+
+  /**
+   * Returns the marker document, which shows that the outbox or inbox is installed, and is cached
+   * for a minute. It is read outside the transaction, because a read inside would lock it.
+   */
+  DocumentSnapshot requireMarker() {
+    DocumentSnapshot known = installed;
+    if (known == null || System.nanoTime() - installedUntilNanos >= 0) {
+      known = Calls.await(marker.get());
+      if (!known.exists()) {
+        throw new IllegalStateException(
+            "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"
+                .formatted(what));
+      }
+      installedUntilNanos = System.nanoTime() + VALID_NANOS;
+      installed = known;
+    }
+    return known;
   }
 }

@@ -2,13 +2,20 @@ package org.outboxconnect.storetests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.client.InboxOutcome.DUPLICATE;
+import static org.outboxconnect.client.InboxOutcome.FIRST_TIME;
 
+import com.google.cloud.Timestamp;
+import com.google.cloud.firestore.CollectionReference;
 import com.google.cloud.firestore.DocumentReference;
 import com.google.cloud.firestore.DocumentSnapshot;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreStore;
@@ -72,5 +79,60 @@ class FirestoreIT extends DocumentStoreIT<FirestoreTestStore> {
       assertThatThrownBy(() -> store.write(List.of(duplicate)))
           .hasStackTraceContaining("ALREADY_EXISTS");
     }
+  }
+
+  @Test
+  void should_spread_the_keys_of_a_new_inbox_and_find_those_of_earlier_releases() {
+    UUID earlier = received.event("a").id();
+    UUID later = received.event("a").id();
+    Calls.await(
+        inbox().document("shipping:" + earlier).set(Map.of("expires_at", Timestamp.MAX_VALUE)));
+    store.install();
+
+    assertThat(consume(earlier, later, later)).containsExactly(DUPLICATE, FIRST_TIME, DUPLICATE);
+
+    assertThat(inboxKeys())
+        .hasSize(2)
+        .anyMatch(key -> key.matches("shipping:[0-9a-f]{4}_" + later));
+    new FirestoreStore(store.firestore, TestStore.PATIENCE).inbox().requireOurs();
+  }
+
+  /** Consumers of 0.10.0 may still use such an inbox, and find only plain keys. */
+  @Test
+  void should_spread_the_keys_of_an_earlier_inbox_only_after_its_switch() {
+    DocumentReference marker = inbox().document("outbox-connect");
+    Map<String, Object> released = Map.of("version", 0, "text", "");
+    store.install();
+    Calls.await(marker.set(released));
+    UUID before = received.event("a").id();
+    UUID after = received.event("a").id();
+
+    assertThat(consume(before)).containsExactly(FIRST_TIME);
+    Calls.await(marker.update("has_plain_keys", true));
+    assertThat(consume(before, after)).containsExactly(DUPLICATE, FIRST_TIME);
+    Calls.await(marker.set(released));
+    assertThat(consume(after)).as("before a consumer sees the switch").containsExactly(DUPLICATE);
+    Calls.await(marker.update("has_plain_keys", false));
+    assertThat(consume(after)).as("once plain keys have expired").containsExactly(DUPLICATE);
+
+    assertThat(inboxKeys())
+        .hasSize(2)
+        .contains("shipping:" + before)
+        .anyMatch(key -> key.matches("shipping:[0-9a-f]{4}_" + after));
+  }
+
+  private List<InboxOutcome> consume(UUID... ids) {
+    return Stream.of(ids).map(id -> store.consume("shipping", id, received.event("a"))).toList();
+  }
+
+  /** The keys of the entries that the TTL policy will delete. */
+  private List<String> inboxKeys() {
+    return Calls.await(inbox().orderBy("expires_at").get()).getDocuments().stream()
+        .map(DocumentSnapshot::getId)
+        .toList();
+  }
+
+  private CollectionReference inbox() {
+    return store.firestore.collection("inbox");
   }
 }

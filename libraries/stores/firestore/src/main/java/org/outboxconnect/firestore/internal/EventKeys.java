@@ -20,11 +20,11 @@ public final class EventKeys {
   /**
    * A field of the switch document. If it is true, the outbox may hold events whose keys have no
    * hash, so a writer also has to look for its event ID without the hash in order to detect a
-   * duplicate.
+   * duplicate. The inbox has this field in its marker, and no switch document.
    */
   public static final String HAS_PLAIN_KEYS = "has_plain_keys";
 
-  private static final Pattern HASH = Pattern.compile("^[0-9a-f]{4}_");
+  private static final Pattern HASH = Pattern.compile("(?<=^|:)[0-9a-f]{4}_(?=[^:]*$)");
 
   private EventKeys() {}
 
@@ -42,7 +42,8 @@ public final class EventKeys {
     return Hex.sha256(eventId.getBytes(StandardCharsets.UTF_8)).substring(0, 4) + "_" + eventId;
   }
 
-  static String eventId(String key) {
+  /** Removes the hash from the key of an event, or of an inbox entry. */
+  static String withoutHash(String key) {
     return HASH.matcher(key).replaceFirst("");
   }
 }

@@ -5,6 +5,7 @@ import com.google.cloud.firestore.DocumentSnapshot;
 import com.google.cloud.firestore.FieldPath;
 import com.google.cloud.firestore.Firestore;
 import com.google.cloud.firestore.WriteBatch;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -97,7 +98,7 @@ public class FirestoreCollections implements Definition {
     if (document.getReference().equals(marker)) {
       return isMarker(document);
     } else if (collection.equals(StoredForm.INBOX)) {
-      return document.getId().matches(StoredForm.INBOX_KEY_FORM);
+      return EventKeys.withoutHash(document.getId()).matches(StoredForm.INBOX_KEY_FORM);
     } else if (collection.endsWith(StoredForm.COUNTERS_SUFFIX)) {
       return document.get(StoredForm.LAST) instanceof Number
           || document.contains(EventKeys.HAS_PLAIN_KEYS);
@@ -116,7 +117,12 @@ public class FirestoreCollections implements Definition {
 
   @Override
   public void create() {
-    store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
+    Map<String, Object> fields = new HashMap<>(Map.of(VERSION, 0, TEXT, ""));
+    if (names.equals(List.of(StoredForm.INBOX))) {
+      // Consumers of an earlier release store plain keys in a new inbox too.
+      fields.put(EventKeys.HAS_PLAIN_KEYS, true);
+    }
+    store.await(marker.create(fields));
   }
 
   /**

@@ -195,7 +195,9 @@ final class FirestoreEvents extends FirestoreState {
             return lane - HELD;
           }
           Object value =
-              name.equals(StoredForm.ID) ? EventKeys.eventId(document.getId()) : document.get(name);
+              name.equals(StoredForm.ID)
+                  ? EventKeys.withoutHash(document.getId())
+                  : document.get(name);
           return value instanceof Timestamp time
               ? Instant.ofEpochSecond(time.getSeconds(), time.getNanos())
               : value;
