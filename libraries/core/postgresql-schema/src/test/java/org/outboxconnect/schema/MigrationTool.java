@@ -124,6 +124,7 @@ enum MigrationTool {
   /** Repeats the documented change set for each migration. */
   private static String changeLog() {
     String changeSet = Manual.only("docs/guides/install.md", "change-set");
+    String locks = Manual.only("docs/guides/install.md", "change-set-41");
     StringBuilder xml =
         new StringBuilder(
             """
@@ -138,9 +139,11 @@ enum MigrationTool {
       for (Script script : scripts.scripts()) {
         version++;
         xml.append(
-            (version == 41 ? Manual.only("docs/guides/install.md", "change-set-41") : changeSet)
+            changeSet
+                .replaceFirst("<sqlFile", (version == 41 ? locks : "") + "<sqlFile")
                 .replace("outbox-1", part + "-" + version)
-                .replace("outbox/V1__outbox.sql", part + "/" + script.name()));
+                .replace("V1__outbox.sql", script.name())
+                .replace("migrations/outbox/", "migrations/" + part + "/"));
       }
     }
     return xml.append("</databaseChangeLog>").toString();

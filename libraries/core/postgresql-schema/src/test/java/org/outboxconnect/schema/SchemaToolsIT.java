@@ -1,6 +1,7 @@
 package org.outboxconnect.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.outboxconnect.schema.Event.anEvent;
 
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +27,15 @@ class SchemaToolsIT {
 
   private static final String OWNER = "plain_owner";
   private static final String PASSWORD = "plain";
+
+  /** Our objects that the other role may use. The migrations open some routines to PUBLIC. */
+  private static final String GRANTED =
+      """
+      SELECT name FROM (
+        SELECT relname, relacl, 0 FROM pg_class UNION ALL SELECT proname, proacl, NULL FROM pg_proc
+      ) AS object (name, acl, public), aclexplode(acl)
+      WHERE name ~ '^(outbox|inbox)(?!_schema_history)' AND grantee IN (public, 'pg_signal_backend'::regrole)
+      """;
 
   @ParameterizedTest(name = "{0}, PostgreSQL {1}")
   @CsvSource({"PSQL, 14", "FLYWAY, 19", "LIQUIBASE, 19"})
@@ -72,6 +83,67 @@ class SchemaToolsIT {
                   "SELECT outbox_installed_version(), to_regproc('outbox_mark_published')"))
           .containsExactly(SchemaScripts.OUTBOX.scripts().size() + "|null");
       assertThat(database.texts(own)).isEqualTo(before);
+    }
+  }
+
+  @ParameterizedTest(name = "{0}: {1} TO {2}")
+  @CsvSource({
+    "FLYWAY, '', pg_signal_backend",
+    "FLYWAY, IN SCHEMA outbox_connect, PUBLIC",
+    "LIQUIBASE, '', PUBLIC",
+    "LIQUIBASE, IN SCHEMA outbox_connect, pg_signal_backend"
+  })
+  void should_give_no_access_through_default_privileges(
+      MigrationTool tool, String scope, String grantee) throws Exception {
+    try (TestDatabase database = TestDatabase.empty(19);
+        Connection other = database.connectAs("pg_signal_backend")) {
+      createSchemaWithDefaultPrivileges(database, scope, grantee);
+
+      tool.migrate(database, database.server().user(), database.server().password());
+
+      Sql.run(other, "SET search_path = outbox_connect");
+      SoftAssertions softly = new SoftAssertions();
+      for (String statement :
+          List.of(
+              "SELECT outbox_append('order', 'a', 'Placed', '1')",
+              "SELECT payload FROM outbox",
+              "DELETE FROM outbox",
+              "SELECT setval('outbox_position_seq', 1)",
+              "SELECT * FROM inbox_parked",
+              "TRUNCATE inbox")) {
+        softly
+            .assertThat(catchThrowable(() -> Sql.run(other, statement)))
+            .as(statement)
+            .hasMessageContaining("permission denied");
+      }
+      softly.assertAll();
+      assertThat(database.texts(GRANTED)).isEmpty();
+    }
+  }
+
+  /** A service may depend on its default privileges, so it also needs them on new objects. */
+  @ParameterizedTest
+  @EnumSource(names = {"FLYWAY", "LIQUIBASE"})
+  void should_take_nothing_from_a_role_that_had_a_privilege_before_an_upgrade(MigrationTool tool)
+      throws Exception {
+    try (TestDatabase database = TestDatabase.empty(19)) {
+      String admin = database.server().user();
+      createSchemaWithDefaultPrivileges(database, "", "pg_signal_backend");
+      tool.migrateOutboxTo40(database, admin, database.server().password());
+      database.run("GRANT SELECT (id) ON outbox_connect.outbox TO pg_signal_backend");
+
+      tool.migrate(database, admin, database.server().password());
+
+      assertThat(database.texts(GRANTED)).isNotEmpty().allMatch(name -> name.startsWith("outbox"));
+    }
+  }
+
+  private static void createSchemaWithDefaultPrivileges(
+      TestDatabase database, String scope, String grantee) throws SQLException {
+    database.run("CREATE SCHEMA outbox_connect", "GRANT USAGE ON SCHEMA outbox_connect TO PUBLIC");
+    for (String kind : List.of("TABLES", "SEQUENCES", "ROUTINES")) {
+      database.run(
+          "ALTER DEFAULT PRIVILEGES %s GRANT ALL ON %s TO %s".formatted(scope, kind, grantee));
     }
   }
 
