@@ -312,6 +312,7 @@ final class Deployment {
         Rendered result = planExisting(plan, found.get());
         connectors.add(result);
         if (rereadsSecret || !result.config().equals(found.get().config())) {
+          Control.requireFenceable(found.get());
           worker.precheck(result, login.setsPassword());
         }
         continue;

@@ -192,6 +192,7 @@ final class Upgrade {
           this::migrateUntilRefused);
     }
     for (String name : stopped.keySet()) {
+      Control.requireFenceable(control.status(name));
       plan.step("Stop connector " + name, () -> control.stop(name));
     }
     plan.sql(

@@ -42,7 +42,8 @@ record Worker(Context context, Relay relay) {
 
   /**
    * Whether the worker accepts a connector of this class that requires exactly-once delivery.
-   * Connect reports its setting {@code exactly.once.source.support} in no other way.
+   * Connect reports its setting {@code exactly.once.source.support} in no other way. A standalone
+   * worker accepts it too, and has no use for a standby either.
    */
   boolean acceptsExactlyOnce(String type) {
     String key = "exactly.once.support";

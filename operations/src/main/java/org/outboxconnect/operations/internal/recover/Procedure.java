@@ -32,6 +32,7 @@ final class Procedure {
     diagnoses.forEach(this::selectConnectors);
     diagnoses.forEach(diagnosis -> diagnosis.findings().forEach(plan::note));
     for (String name : toReset) {
+      Control.requireFenceable(control.status(name));
       plan.step(
           "Stop connector %s and delete its offsets, so that it sends every pending event"
               .formatted(name),

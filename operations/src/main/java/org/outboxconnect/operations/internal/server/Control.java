@@ -55,6 +55,22 @@ public record Control(Context context, Duration timeout) {
     return status(name);
   }
 
+  /**
+   * Refuses to change or stop a connector that delivers while Kafka denies a transactional ID to
+   * its other task. An exactly-once worker starts new tasks only after it has fenced the IDs of all
+   * earlier ones, so none would start, even with {@code tasks.max=1}.
+   */
+  public static void requireFenceable(Connector connector) {
+    if (connector.hasRunningTask()
+        && connector.traces().contains("TransactionalIdAuthorizationException")) {
+      throw CommandException.refused(
+          "Connector [%s] would stop delivering, because Kafka denies the transactional ID of one of its tasks"
+              .formatted(connector),
+          "allow the workers WRITE and DESCRIBE on the transactional IDs with the prefix GROUP_ID-%s-, restart the failed task, and repeat this command"
+              .formatted(connector));
+    }
+  }
+
   /** Stops a connector and waits until its tasks have ended. */
   public void stop(String name) throws Exception {
     if (!await(() -> !deliversUnassigned(status(name)))) {
