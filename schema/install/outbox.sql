@@ -7987,6 +7987,7 @@ AS $function$
     ('function', 'outbox_refuse_trigger', 'text, bigint, bigint'),
     ('function', 'outbox_regenerate', 'regclass'),
     ('table', 'outbox_registry', 'outbox_table, slot_name, publication_name, shards, relay, relay_since, possible_gap, possible_gap_at, adopted_publication, publish_errors, publish_error, publish_error_at, quarantined_events, binary_payloads, text_only_relays'),
+    ('function', 'outbox_reinsert', 'regclass, uuid, bigint, bigint'),
     ('function', 'outbox_relax_constraints', 'regclass'),
     ('function', 'outbox_relay_obstacle', 'regclass, name, name, integer'),
     ('function', 'outbox_relay_problem', 'regclass'),
@@ -8008,6 +8009,7 @@ AS $function$
     ('function', 'outbox_report_adoption', 'outbox_adoptions'),
     ('function', 'outbox_report_grants', 'regclass'),
     ('function', 'outbox_resolve_held', 'regclass, uuid[], boolean'),
+    ('function', 'outbox_restore_events', 'regclass, jsonb[]'),
     ('function', 'outbox_resume_repaired', 'regclass'),
     ('function', 'outbox_retry_unsettled', 'regclass, integer'),
     ('function', 'outbox_role', 'text'),
@@ -8091,7 +8093,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 44 -- of Outbox Connect
+  SELECT 45 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -11495,6 +11497,90 @@ $function$;
 
 COMMENT ON FUNCTION outbox_topic_condition(regclass) IS
   'Private: an SQL condition on `topic` that holds if every current relay publishes it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Gives a row to each of an aggregate's events that an earlier release has stored without one. "events" has the texts of each
+-- event's columns, in the order of delivery, and "position" is the position that the event has or once had.
+--
+-- The trigger outbox_order could not see an event without a row, so the positions can have the wrong order. If the function has
+-- restored a row, it therefore deals the positions of these events out again. An event whose ID belongs to another row gets a
+-- new row ID, and keeps its own in the header __outbox.id.
+CREATE FUNCTION outbox_restore_events(outbox regclass, events jsonb[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  event jsonb;
+  row_id uuid;
+  row_position bigint;
+  stored record;
+  names text;
+  casts text;
+  ids uuid[] := '{}';
+  positions bigint[] := '{}';
+  has_restored boolean := false;
+BEGIN
+  FOREACH event IN ARRAY events LOOP
+    row_id := event ->> 'id';
+    row_position := event ->> 'position';
+    EXECUTE format(
+      'SELECT count(*) > 0 AS is_id_taken, min(position) FILTER (WHERE is_same) AS position, bool_or(is_same AND published_at IS NULL) AS is_pending
+       FROM %s, LATERAL (SELECT ($2 IN (position, first_position)) IS TRUE) AS test (is_same) WHERE id = $1', outbox)
+    INTO stored USING row_id, row_position;
+    IF stored.position IS NOT NULL THEN
+      CONTINUE WHEN NOT stored.is_pending;
+      row_position := stored.position;
+    ELSE
+      IF stored.is_id_taken THEN
+        event := event || jsonb_build_object(
+          'id', gen_random_uuid(), 'headers', (jsonb_build_object('__outbox.id', row_id) || coalesce(event ->> 'headers', '{}')::jsonb)::text);
+        UPDATE outbox_home.outbox_held AS held SET event_id = (event ->> 'id')::uuid
+        WHERE held.event_id = row_id AND held.outbox_table = outbox AND held.row_position = (event ->> 'position')::bigint;
+        row_id := event ->> 'id';
+      END IF;
+      event := (event - 'published_at') || '{"transient": "true"}';
+      SELECT string_agg(quote_ident(attname), ', '), string_agg(format('($1 ->> %L)::%s', attname, format_type(atttypid, atttypmod)), ', ')
+      INTO names, casts FROM pg_attribute WHERE attrelid = outbox AND attnum > 0 AND attgenerated = '' AND event ? attname;
+      EXECUTE format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s', outbox, names, casts) USING event;
+      has_restored := true;
+    END IF;
+    CONTINUE WHEN row_position = ANY (positions) AND row_id = ANY (ids);
+    ids := ids || row_id;
+    positions := positions || row_position;
+  END LOOP;
+  PERFORM outbox_home.outbox_reinsert(outbox, id, position, new_position)
+  FROM unnest(ids, positions, ARRAY(SELECT unnest(positions) ORDER BY 1)) AS dealt (id, position, new_position)
+  WHERE has_restored AND position <> new_position;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_restore_events(regclass, jsonb[]) IS 'Private: gives rows to the events that an earlier release has stored without one.';
+
+-- Makes a row pending at a given position. It deletes the row and inserts it again, because an update can only draw the
+-- next position.
+CREATE FUNCTION outbox_reinsert(outbox regclass, row_id uuid, old_position bigint, new_position bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  others CONSTANT text := (
+    SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
+    WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attname NOT IN ('position', 'first_position', 'published_at'));
+BEGIN
+  PERFORM set_config('outbox.marking', 'on', true);
+  EXECUTE format(
+    'WITH gone AS (DELETE FROM %1$s WHERE id = $1 AND position = $2 RETURNING *)
+     INSERT INTO %1$s (position, first_position, %2$s) OVERRIDING SYSTEM VALUE SELECT $3, nullif(coalesce(first_position, position), $3), %2$s FROM gone',
+    outbox, others)
+  USING row_id, old_position, new_position;
+  PERFORM set_config('outbox.marking', '', true);
+  UPDATE outbox_home.outbox_held SET row_position = new_position WHERE event_id = row_id AND outbox_table = outbox AND row_position = old_position;
+  UPDATE outbox_home.outbox_unsettled SET position = new_position WHERE (outbox_table, position, id) = (outbox, old_position, row_id);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_reinsert(regclass, uuid, bigint, bigint) IS 'Private: part of outbox_restore_events.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
