@@ -128,7 +128,7 @@ BEGIN
   IF is_registered AND suffix = '' THEN
     suffix := coalesce((
       SELECT parts[1] FROM pg_class, regexp_match(pg_get_userbyid(relowner), '^outbox_owner(_[a-z0-9_]+)$') AS parts
-      WHERE relnamespace = outbox_schema AND relname IN ('outbox_reads', 'outbox_baselines') AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+      WHERE relnamespace = outbox_schema AND relname IN ('outbox_reads', 'outbox_baselines', 'outbox_runs') AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
       LIMIT 1), '');
   END IF;
   IF is_registered AND suffix <> wanted_suffix OR wanted_suffix !~ '^_[a-z0-9_]{1,44}$' THEN
@@ -381,7 +381,11 @@ BEGIN
   LOOP
     EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s, outbox_poller%2$s, outbox_monitor%2$s, outbox_housekeeper%2$s', name, suffix);
   END LOOP;
-  FOR name IN SELECT oid::regclass FROM pg_class WHERE oid = ANY (our_tables) AND relname = 'outbox_shards' AND relowner = owner LOOP
+  FOR name IN
+    SELECT oid::regclass FROM pg_class
+    WHERE oid = ANY (our_tables) AND relowner = owner AND relname IN ('outbox_shards', 'outbox_held', 'outbox_unsettled')
+      AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = oid AND attname = 'column_texts')
+  LOOP
     EXECUTE format('GRANT SELECT ON %s TO outbox_relay%2$s', name, suffix);
   END LOOP;
   FOR name IN
@@ -394,14 +398,13 @@ BEGIN
         outbox_is_replaying, outbox_adoption_fault, outbox_adoption_has_marker, outbox_resolve_held,
         outbox_pending_events, outbox_discard_pending, outbox_shard_name, outbox_shard_filter}'::name[]),
       ('outbox_relay', '{
-        outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_confirm, outbox_cdc_undecodable,
-        outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_hold,
-        outbox_cdc_held_page, outbox_cdc_held_outcomes, outbox_cdc_standby_behind, outbox_cdc_keep_quarantined,
-        outbox_cdc_failed_events, outbox_cdc_parked_event, outbox_cdc_precedes_drop, outbox_cdc_discards_of, outbox_cdc_retried,
-        outbox_cdc_settle, outbox_cdc_tidy, outbox_cdc_baselines, outbox_cdc_writers, outbox_note_spill_check,
-        outbox_cdc_excluded, outbox_cdc_has_backlog, outbox_cdc_held_until, outbox_cdc_may_advance,
-        outbox_cdc_bypass, outbox_cdc_may_bypass, outbox_cdc_obstacle, outbox_cdc_wal_end,
-        outbox_cdc_waiting, outbox_cdc_states, outbox_cdc_pending, outbox_cdc_row_states, outbox_cdc_sort_held, outbox_cdc_slot_fault,
+        outbox_beat, outbox_note_gap, outbox_cdc_check, outbox_cdc_register, outbox_cdc_undecodable, outbox_cdc_obstacle,
+        outbox_cdc_outboxes, outbox_cdc_sequences, outbox_cdc_flush, outbox_cdc_standby_behind, outbox_cdc_slot_fault,
+        outbox_cdc_settle_rows, outbox_cdc_tidy, outbox_cdc_number, outbox_cdc_forget, outbox_cdc_resume,
+        outbox_cdc_list_held, outbox_cdc_next_held, outbox_cdc_held_results, outbox_cdc_refused_events, outbox_cdc_held_until,
+        outbox_cdc_held_changes, outbox_cdc_held_aggregates, outbox_cdc_held_among, outbox_cdc_keep_quarantined,
+        outbox_cdc_convert, outbox_cdc_convert_events, outbox_cdc_converted, outbox_read_slot, outbox_read_integer, outbox_read_string,
+        outbox_note_spill_check,
         outbox_shard_name, outbox_shard_filter, outbox_is_outbox}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),

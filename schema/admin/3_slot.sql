@@ -60,7 +60,7 @@ BEGIN
     END IF;
     FOR candidate IN SELECT pronamespace FROM pg_proc WHERE proname = 'outbox_entry' AND proargnames = '{outbox}' AND proowner = owner LOOP
       EXECUTE format('SELECT * FROM %s.outbox_entry($1)', candidate) INTO registered USING outbox;
-      CONTINUE WHEN registered.outbox_table IS NULL OR to_regprocedure(candidate || '.outbox_start_baselines(regclass)') IS NULL;
+      CONTINUE WHEN registered.outbox_table IS NULL OR to_regprocedure(candidate || '.outbox_use_slots(regclass)') IS NULL;
       home := candidate;
       slot_name := coalesce(slot_name, registered.slot_name);
       publication_name := coalesce(publication_name, registered.publication_name);
@@ -133,7 +133,7 @@ BEGIN
   END LOOP;
 
   EXECUTE format('SET LOCAL ROLE %s', owner);
-  EXECUTE format('SELECT %s.outbox_start_baselines($1)', home) USING outbox;
+  EXECUTE format('SELECT %s.outbox_use_slots($1)', home) USING outbox;
   EXECUTE format('SET LOCAL ROLE %I', callers_role);
   PERFORM set_config('search_path', callers_path, true);
 END

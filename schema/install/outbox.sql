@@ -299,48 +299,25 @@ COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a du
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the rows that were deleted, truncated or marked before the CDC relay had settled them, or that were inserted as
--- published. The table cannot supply their events, so the relay must not take such a row for delivered when the slot shows it.
--- position is the row's first one, and lsn is the end of the WAL at its removal.
---
--- An entry with a last_position stands for unknown rows up to that position. Its position is the lowest bigint.
-CREATE TABLE outbox_removed (
-  outbox_table regclass NOT NULL,
-  position     bigint   NOT NULL,
-  id           uuid     NOT NULL,
-  lsn          pg_lsn   NOT NULL,
-  last_position bigint,
-  PRIMARY KEY (outbox_table, position, id)
-);
-
-COMMENT ON TABLE outbox_removed IS 'Private: the events that exist only in the WAL, because somebody other than the relay has deleted or marked their rows.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Holds what is known about each replication slot of an outbox.
 -- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. Up to PostgreSQL 17, decoding fails
 --   at any change that was written while the publication did not exist. It also fails if a WAL file is missing.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
--- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
---   A database that has these values also has every earlier commit of that server, even if it has moved since.
--- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 -- - obstacle is the connector's report of why the slot's stream does not deliver.
--- - published_files and file_lost_at belong to outbox_cdc_may_advance.
+-- - rowless_until is set while the slot can have events up to that LSN which an earlier release has kept without a row.
+--   had_removals says whether that release has seen such a row being removed. outbox_cdc_convert clears both.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
   relay_publication text,
   relay_cluster     text,
   is_dropped        boolean NOT NULL DEFAULT false,
-  dropped_lsn       pg_lsn,
-  dropped_at        timestamptz,
   spill_checked_at  timestamptz,
-  knows_moves       boolean,
   obstacle          text,
-  published_files   oid[],
-  file_lost_at      pg_lsn,
+  rowless_until     pg_lsn,
+  had_removals      boolean,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 
@@ -377,42 +354,26 @@ COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
--- table has two kinds of event:
--- - A "parked" event is one that the CDC relay (OutboxCdcSource) cannot send, for example because it is too large.
--- - A "held" event waits behind a parked event, or waits for its topic to become available.
+-- Lists the pending rows that the CDC relay has read but cannot send yet. Such an event is "held". It is "parked" if it has
+-- itself failed, for example because it is too large. Other held events wait behind a parked one, or for their topic.
 --
--- These columns need an explanation:
---
--- - place is the event's sequence number, which rises in the order in which the slot delivers events.
--- - event_id is the event's ID.
--- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
---   if the relay has read the event from the outbox table.
--- - stored_lsn is set only for an event from the table. It is the end of the WAL at the time when the relay stored the
---   event here. The slot can deliver the same event too, at an LSN before stored_lsn.
--- - row_position is the first position of the event's row in the outbox, which stays pending while the event is held. It is
---   NULL if the event has no row, as a transient event of 0.8.0 has not.
+-- - row_position and event_id identify the row, and committed_at is the time at which the relay has read it.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
---   with the same hash are sent in the order of place.
+--   with the same hash are sent in the order of their positions.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
 --   converter. It stays true when an operator releases the event for a retry.
 -- - holds_topic is true if all events of the topic have to wait for as long as this event is parked. Suppose that event A
 --   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
 --   the task fail. holds_topic is then set for B.
--- - is_first is true if the aggregate had no held event when this one was stored, so that it cannot be out of order.
--- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
---   a malformed logical decoding message that an earlier release has parked, they contain its prefix and content instead.
 --
 -- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
 -- outbox by that column, and must not mistake this table for an outbox.
 CREATE TABLE outbox_held (
   slot_name text NOT NULL,
-  place bigint NOT NULL,
   outbox_table regclass NOT NULL,
   event_id uuid NOT NULL,
-  lsn pg_lsn,
   committed_at timestamptz NOT NULL,
-  aggregate_hash bigint,
+  aggregate_hash bigint NOT NULL,
   topic text NOT NULL,
   state text NOT NULL CHECK (state IN ('parked', 'queued', 'topic_denied', 'topic_missing')),
   reason text,
@@ -421,42 +382,21 @@ CREATE TABLE outbox_held (
   last_at timestamptz NOT NULL DEFAULT now(),
   is_refused boolean NOT NULL DEFAULT false,
   holds_topic boolean NOT NULL DEFAULT false,
-  column_names text[] NOT NULL,
-  column_types text[] NOT NULL,
-  column_texts text[] NOT NULL,
-  bytes bigint NOT NULL,
-  stored_lsn pg_lsn,
-  row_position bigint,
-  is_first boolean NOT NULL DEFAULT false,
-  PRIMARY KEY (slot_name, place)
+  row_position bigint NOT NULL,
+  PRIMARY KEY (outbox_table, row_position, event_id)
 );
 
-CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, place) WHERE aggregate_hash IS NOT NULL;
-
-
+CREATE INDEX outbox_held_aggregate ON outbox_held (aggregate_hash, slot_name, outbox_table, row_position);
 CREATE INDEX outbox_held_event ON outbox_held (event_id);
-
 CREATE INDEX outbox_held_state ON outbox_held (outbox_table, state, committed_at);
-
 CREATE INDEX outbox_held_topic_holders ON outbox_held (outbox_table) WHERE holds_topic AND state = 'parked';
-
-CREATE INDEX outbox_held_followers ON outbox_held (slot_name, place) WHERE NOT is_first;
-
-CREATE INDEX outbox_held_unparked ON outbox_held (slot_name, place) WHERE state <> 'parked';
-
-CREATE INDEX outbox_held_refused ON outbox_held (slot_name, place) WHERE is_refused AND state = 'parked';
+CREATE INDEX outbox_held_unparked ON outbox_held (slot_name, outbox_table, row_position) WHERE state <> 'parked';
+CREATE INDEX outbox_held_refused ON outbox_held (slot_name) WHERE is_refused AND state = 'parked';
 
 COMMENT ON TABLE outbox_held IS
-  'Private: the events that a slot has passed and Kafka has not acknowledged. OutboxCdcSource maintains the rows; operators call outbox_release, outbox_correct or outbox_discard.';
-COMMENT ON COLUMN outbox_held.place IS
-  'Rises in the order in which the relay has read the events.';
-COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
-COMMENT ON COLUMN outbox_held.lsn IS
-  'Recognizes the event when the slot repeats it. NULL for an event from the table.';
-COMMENT ON COLUMN outbox_held.stored_lsn IS
-  'For an event from the table, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
+  'Private: the pending rows that OutboxCdcSource cannot send yet. Operators call outbox_release, outbox_correct or outbox_discard.';
 COMMENT ON COLUMN outbox_held.aggregate_hash IS
-  'Of the original aggregate type and ID. Events with the same hash leave in the order of place.';
+  'Of the original aggregate type and ID. Events with the same hash leave in the order of their positions.';
 COMMENT ON COLUMN outbox_held.state IS
   'parked waits for an operator; topic_denied and topic_missing wait for the topic; queued waits for an earlier event, or for the relay.';
 COMMENT ON COLUMN outbox_held.reason IS
@@ -465,59 +405,24 @@ COMMENT ON COLUMN outbox_held.is_refused IS
   'It has failed a task, in Kafka, an SMT or a converter. The mark stays when an operator releases the event.';
 COMMENT ON COLUMN outbox_held.holds_topic IS
   'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
-COMMENT ON COLUMN outbox_held.column_texts IS
-  'The published columns. A message that holds no event has prefix and content instead.';
 
--- Holds one row for each slot whose connector has been configured to park events in outbox_held.
+-- Holds one row for each slot whose connector has held an event.
 --
--- - relay_session identifies the relay's current session, which is one connection to the slot. Only that session may add
---   held events.
 -- - is_served is true if the slot's current connector sends ("releases") the held events. If it is false, those events stay
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
--- - last_place is the last sequence number that was assigned for outbox_held.place.
+-- - added counts the events that were ever held.
 -- - operator_changes is incremented when an operator retries or discards events, or corrects them with
 --   outbox_correct_pending. The relay then reads its held events again.
--- - sorted_places maps the name of each outbox to the last place that outbox_cdc_sort_held has checked.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
-  relay_session uuid NOT NULL,
   is_served boolean NOT NULL DEFAULT true,
-  last_place bigint NOT NULL DEFAULT 0,
   operator_changes bigint NOT NULL DEFAULT 0,
-  sorted_places jsonb NOT NULL DEFAULT '{}'
+  added bigint NOT NULL DEFAULT 0
 );
 
 COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have used on.violation=park.';
 COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
-
--- Lists the events that an operator has discarded or corrected, so that the relay does not publish their originals. The
--- slot can deliver ("repeat") an original, and the relay omits it if it matches an entry in this table. For a corrected
--- event, the relay sends the corrected version in outbox_held instead.
---
--- There are two kinds of entry:
--- - The entry for an event that came through the slot matches only the change with the same event ID and LSN. An operator
---   can still have the event sent later, with the command outboxctl replay. The event then has another LSN, so it does not
---   match the entry, and is published.
--- - The entry for an event that the relay has read from the outbox table names that outbox in table_of. The relay
---   does not know the LSN of such an event. The slot may still deliver the insert of that row, at some LSN below the event's
---   outbox_held.stored_lsn. The entry's column lsn therefore holds stored_lsn, and the entry matches every change of that
---   outbox with the same event ID and a lower LSN.
-CREATE TABLE outbox_held_discards (
-  slot_name text NOT NULL,
-  lsn pg_lsn NOT NULL,
-  event_id uuid NOT NULL,
-  table_of regclass,
-  PRIMARY KEY (slot_name, lsn, event_id)
-);
-
-CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
-
-COMMENT ON COLUMN outbox_held_discards.table_of IS
-  'The outbox, if the event came from the table. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
-
-COMMENT ON TABLE outbox_held_discards IS
-  'Private: the events that an operator has discarded or replaced with a held event, and that a slot can still repeat. A replay of the same ID has another LSN.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -536,47 +441,13 @@ COMMENT ON TABLE outbox_unmoved IS 'Private: the transactions that have committe
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Holds the baseline of each slot and outbox. The CDC relay reads the pending rows up to the baseline from the outbox table,
--- and gets the later rows from the slot. A row is pending while its published_at is NULL.
---
--- - baseline is a value of the outbox's column "position". It is NULL while the slot cannot supply events, so that all rows
---   come from the table. It is the highest bigint while they come from the table although the slot has them too.
--- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
---   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
--- - taken_at and taken_by are the time and the transaction of the baseline. The slot supplies the rows of all later
---   transactions, whatever their positions.
--- - order_basis, doubted_until and trusted_until belong to outbox_check_doubt.
--- - held_basis and held_until belong to outbox_cdc_held_until.
---
--- The polling relay of 0.8.0 finds an installation by a relation with the name outbox_marks, so the key has that name.
-CREATE TABLE outbox_baselines (
-  slot_name         text     NOT NULL,
-  outbox_table      regclass NOT NULL,
-  baseline          bigint,
-  system_identifier bigint   NOT NULL,
-  publication_entry text,
-  confirmed_lsn     pg_lsn,
-  taken_at          timestamptz NOT NULL DEFAULT clock_timestamp(),
-  taken_by          xid8        NOT NULL DEFAULT pg_current_xact_id(),
-  order_basis       text,
-  doubted_until     bigint,
-  held_basis        text,
-  held_until        bigint,
-  trusted_until     bigint,
-  CONSTRAINT outbox_marks PRIMARY KEY (slot_name, outbox_table)
-);
-
-COMMENT ON TABLE outbox_baselines IS
-  'Private: the position up to which OutboxCdcSource reads the pending rows of an outbox from the table instead of the slot.';
-
 -- Lists the rows that Kafka has acknowledged, but that could not be settled yet. The relay never sends such a row again,
 -- and retries it with each heartbeat. A trigger or a lock on the outbox therefore neither stops delivery nor causes
--- duplicates. transaction_id is set if the row's transaction was not visible yet.
+-- duplicates.
 CREATE TABLE outbox_unsettled (
   outbox_table    regclass    NOT NULL,
   position        bigint      NOT NULL,
   id              uuid        NOT NULL,
-  transaction_id  bigint,
   reason          text        NOT NULL,
   acknowledged_at timestamptz NOT NULL DEFAULT now(),
   retries         integer     NOT NULL DEFAULT 0,
@@ -717,6 +588,35 @@ CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXE
 
 COMMENT ON TABLE outbox_unmarked IS
   'Private: the rows whose published_at an open transaction has set to NULL. Emptied before it commits.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Holds one row for each run, which is the lifetime of one task of the CDC connector. A task numbers what it sends, and each of
+-- its offsets names the run and a number. last_number is recorded before such an offset exists. An offset that this table does
+-- not cover therefore shows that the database was restored.
+CREATE TABLE outbox_runs (
+  run         uuid        PRIMARY KEY,
+  slot_name   text        NOT NULL,
+  last_number bigint      NOT NULL,
+  noted_at    timestamptz NOT NULL
+);
+
+COMMENT ON TABLE outbox_runs IS 'Private: how far each task of OutboxCdcSource has numbered its records.';
+
+-- Holds the rows that a task with a transactional producer is about to send, in the order of their numbers. The stored offset
+-- says which of them Kafka has committed, so the next task can settle exactly those.
+CREATE TABLE outbox_run_rows (
+  run          uuid     NOT NULL,
+  first_number bigint   NOT NULL,
+  slot_name    text     NOT NULL,
+  outbox_table regclass NOT NULL,
+  are_held     boolean  NOT NULL,
+  positions    bigint[] NOT NULL,
+  ids          uuid[]   NOT NULL,
+  PRIMARY KEY (run, first_number)
+);
+
+COMMENT ON TABLE outbox_run_rows IS 'Private: the rows that OutboxCdcSource has numbered under exactly-once, until they are settled.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1172,7 +1072,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
   PERFORM outbox_home.outbox_generate_order(entry);
-  PERFORM outbox_home.outbox_create_removal_triggers(entry.outbox_table);
+  PERFORM outbox_home.outbox_create_keep_triggers(entry.outbox_table);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,
@@ -1555,7 +1455,7 @@ EXECUTE pg_catalog.replace($source$
 -- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
 -- privileges the caller lacks.
 --
--- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
+-- The function first deletes the registry entries of dropped tables, together with their rows in
 -- other tables. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
@@ -1576,8 +1476,7 @@ BEGIN
   WITH dropped AS (
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
-  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
-  removed AS (DELETE FROM outbox_home.outbox_removed WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
+  held AS (DELETE FROM outbox_home.outbox_held WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
   unmoved AS (DELETE FROM outbox_home.outbox_unmoved WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN
@@ -4502,7 +4401,7 @@ BEGIN
   PERFORM outbox_home.outbox_create(nspname::text, relname::text, adoption.slot_name, adoption.publication_name, 1)
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = adoption.outbox_table;
   UPDATE outbox_home.outbox_registry SET adopted_publication = adoption.publication_name WHERE outbox_table = adoption.outbox_table;
-  PERFORM outbox_home.outbox_start_baselines(adoption.outbox_table);
+  PERFORM outbox_home.outbox_use_slots(adoption.outbox_table);
 END
 $function$;
 
@@ -5613,7 +5512,7 @@ CREATE FUNCTION outbox_held_basis() RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', (SELECT sum(last_place) FROM outbox_home.outbox_held_slots))
+  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', (SELECT sum(added) FROM outbox_home.outbox_held_slots))
 $function$;
 
 COMMENT ON FUNCTION outbox_held_basis() IS 'Private: the basis of the bookmarks in outbox_held.';
@@ -5659,299 +5558,6 @@ $function$;
 
 COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
   'Private: moves a bookmark. Read its basis before the scan that finds its start. Unless it is renewed, it keeps its expiry.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Lets the tables supply all rows of a slot's outboxes although the slot stays where it is, or ends that. The baselines stay
--- valid meanwhile, so the slot later passes over what the tables have supplied, and no gap is reported.
-CREATE FUNCTION outbox_cdc_bypass(slot text, is_on boolean) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  -- A doubt that has just begun ends the bypass at an earlier position.
-  SELECT outbox_home.outbox_check_doubt(slot, outbox) FROM outbox_home.outbox_served_by(slot) WHERE NOT is_on;
-  UPDATE outbox_home.outbox_baselines
-  SET baseline = CASE WHEN is_on THEN 9223372036854775807 ELSE outbox_home.outbox_highest_position(outbox_table) END,
-      trusted_until = CASE WHEN is_on THEN outbox_home.outbox_last_position(outbox_table) END,
-      taken_at = clock_timestamp(), taken_by = pg_current_xact_id()
-  WHERE slot_name = slot AND is_on <> (baseline = 9223372036854775807)
-    AND outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_bypass(text, boolean) IS 'Private: makes the CDC relay read the tables instead of its slot, or return to the slot.';
-
--- Records why the CDC relay gets no events from its slot, for outbox_status. NULL says that the slot delivers again.
-CREATE FUNCTION outbox_cdc_obstacle(slot text, reason text) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  UPDATE outbox_home.outbox_slots SET obstacle = left(reason, 500) WHERE slot_name = slot AND obstacle IS DISTINCT FROM left(reason, 500)
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_obstacle(text, text) IS 'Private: records why the stream of a slot does not deliver.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether so many rows wait for a slot that reading them from the table is worth a switch. It examines only the
--- newest positions, and those only if an older one of them is pending, so a call without a backlog is cheap.
-CREATE FUNCTION outbox_cdc_has_backlog(slot text) RETURNS boolean
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-AS $function$
-DECLARE
-  min_rows CONSTANT integer := 20000;
-  served record;
-  has_backlog boolean;
-BEGIN
-  FOR served IN SELECT * FROM outbox_home.outbox_served_by(slot) LOOP
-    EXECUTE format(
-      $query$SELECT CASE WHEN (
-         SELECT position FROM %1$s WHERE published_at IS NULL AND position > $1 - 4 * $2 AND position <= $1 - $2 ORDER BY position DESC LIMIT 1) IS NOT NULL
-       THEN (SELECT count(*) >= $2 / $3 FROM (
-         SELECT FROM %1$s AS event WHERE published_at IS NULL AND position > greatest($1 - 4 * $2, $4) AND %2$s AND %3$s LIMIT $2) AS waiting) END$query$,
-      served.outbox, coalesce(served.row_filter, 'true'), outbox_home.outbox_waiting_condition(served.outbox))
-    INTO has_backlog USING outbox_home.outbox_last_position(served.outbox), min_rows, (outbox_home.outbox_entry(served.outbox)).shards,
-      (outbox_home.outbox_stored_held_until(slot, served.outbox)).stored;
-    IF has_backlog THEN
-      RETURN true;
-    END IF;
-  END LOOP;
-  RETURN false;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_has_backlog(text) IS 'Private: whether the CDC relay should read its tables because of a backlog.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether every event in a slot's WAL has, or had until its delivery, a row in one of the slot's outboxes. Only then
--- may the relay advance the slot without reading it. The caller checks that the publication has no other outbox. The proof:
---
--- 1. outbox_removed is complete, and has no entry since the slot's restart_lsn.
--- 2. No published table or partition has been dropped, detached or truncated since the slot's position.
-CREATE FUNCTION outbox_cdc_may_advance(slot text) RETURNS boolean
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_note_published_files(slot);
-  RETURN EXISTS (
-    SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
-    WHERE s.slot_name = slot AND s.restart_lsn IS NOT NULL AND (s.confirmed_flush_lsn < known.file_lost_at) IS NOT TRUE
-      AND NOT EXISTS (
-        SELECT FROM outbox_home.outbox_served_by(slot) AS served
-        WHERE NOT outbox_home.outbox_lists_removed(slot, served.outbox)
-           OR EXISTS (SELECT FROM outbox_home.outbox_removed WHERE outbox_table = served.outbox AND lsn >= s.restart_lsn)));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_may_advance(text) IS 'Private: whether a slot has no event that exists only in the WAL.';
-
--- Records the data files of a slot's published tables, and the end of the WAL whenever one of them has disappeared.
-CREATE FUNCTION outbox_note_published_files(slot text) RETURNS void
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  UPDATE outbox_home.outbox_slots AS known
-  SET published_files = present.files,
-      file_lost_at = CASE WHEN NOT known.published_files <@ present.files THEN outbox_home.outbox_wal_end() ELSE known.file_lost_at END
-  FROM (
-    SELECT ARRAY(
-      SELECT relfilenode FROM outbox_home.outbox_slots JOIN pg_publication AS p ON pubname = relay_publication
-      JOIN pg_publication_rel ON prpubid = p.oid LEFT JOIN pg_inherits ON inhparent = prrelid
-      JOIN pg_class AS class ON class.oid = coalesce(inhrelid, prrelid)
-      WHERE slot_name = slot AND relname <> 'outbox_heartbeat' ORDER BY 1)) AS present (files)
-  WHERE known.slot_name = slot AND known.published_files IS DISTINCT FROM present.files
-$function$;
-
-COMMENT ON FUNCTION outbox_note_published_files(text) IS 'Private: part of outbox_cdc_may_advance.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether the tables can take the place of a slot that is still readable. The waiting rows must have the order of
--- commits, and outbox_removed must list every row that does not stay.
-CREATE FUNCTION outbox_cdc_may_bypass(slot text) RETURNS boolean
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  outbox regclass;
-BEGIN
-  FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
-    IF outbox_home.outbox_check_doubt(slot, outbox)
-       OR (outbox_home.outbox_order_problem(outbox)).code <> 'order_move_failed'
-       OR EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves)
-       OR NOT outbox_home.outbox_lists_removed(slot, outbox)
-    THEN
-      RETURN false;
-    END IF;
-  END LOOP;
-  RETURN true;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_may_bypass(text) IS 'Private: whether the tables of a slot have all its events, in the order of commits.';
-
--- Returns whether rows wait for a slot that were written while the table's order may have been wrong. Whenever the basis of
--- the order has changed, all rows so far are in doubt, until none of them waits any more. The relay calls this function with
--- each heartbeat, so a doubt has normally ended long before the answer is needed.
---
--- During a bypass, each call notes in trusted_until how far the rows have the right order. A doubt makes that position the
--- baseline, so that the slot supplies the later rows. It repeats those of them that the table has already supplied.
-CREATE FUNCTION outbox_check_doubt(slot text, outbox regclass) RETURNS boolean
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-AS $function$
-DECLARE
-  checked_at CONSTANT timestamptz := clock_timestamp();
-  last_position CONSTANT bigint := outbox_home.outbox_last_position(outbox);
-  basis CONSTANT text := outbox_home.outbox_order_basis(outbox);
-  stored outbox_home.outbox_baselines;
-  is_in_doubt boolean;
-BEGIN
-  UPDATE outbox_home.outbox_baselines SET baseline = trusted_until, trusted_until = NULL
-  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until IS NOT NULL AND (order_basis <> basis OR last_position < trusted_until);
-  UPDATE outbox_home.outbox_baselines SET trusted_until = last_position, taken_at = checked_at, taken_by = pg_current_xact_id()
-  WHERE slot_name = slot AND outbox_table = outbox AND trusted_until < last_position;
-  UPDATE outbox_home.outbox_baselines SET order_basis = basis, doubted_until = outbox_home.outbox_highest_position(outbox)
-  WHERE slot_name = slot AND outbox_table = outbox AND order_basis IS DISTINCT FROM basis;
-  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox AND doubted_until IS NOT NULL;
-  IF NOT FOUND THEN
-    RETURN false;
-  END IF;
-  EXECUTE format(
-    'SELECT (SELECT position FROM %s AS event WHERE published_at IS NULL AND position > $1 AND position <= $2 AND %s AND %s ORDER BY position LIMIT 1) IS NOT NULL',
-    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
-  INTO is_in_doubt USING stored.baseline, stored.doubted_until;
-  UPDATE outbox_home.outbox_baselines SET doubted_until = NULL WHERE slot_name = slot AND outbox_table = outbox AND NOT is_in_doubt;
-  RETURN is_in_doubt;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_check_doubt(text, regclass) IS 'Private: whether waiting rows may lack the order of commits.';
-
--- Returns a value that changes when an outbox's sequence is altered, one of its triggers is turned off or on, a move fails,
--- or a connector that knows moves takes the place of one that does not.
-CREATE FUNCTION outbox_order_basis(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT concat_ws(' ',
-    pg_relation_filenode(pg_get_serial_sequence(outbox::text, 'position')::regclass),
-    (SELECT string_agg(xmin::text, ' ' ORDER BY tgname) FROM pg_trigger
-     WHERE tgrelid = outbox AND (tgname = 'outbox_order' OR starts_with(tgname, 'outbox_removed_by_'))),
-    (SELECT extract(epoch FROM max(failed_at)) FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox),
-    EXISTS (SELECT FROM outbox_home.outbox_shards JOIN outbox_home.outbox_slots USING (slot_name) WHERE outbox_table = outbox AND NOT knows_moves))
-$function$;
-
-COMMENT ON FUNCTION outbox_order_basis(regclass) IS 'Private: part of outbox_check_doubt.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Lists a row in outbox_removed, or all pending rows before a TRUNCATE. The triggers of outbox_create_removal_triggers call
--- it. Nothing is listed for an outbox without a slot, or while a polling relay also marks its rows. Nor does a
--- subscription list anything, because it may also receive the publisher's entries.
---
--- From time to time, the function deletes the entries that no slot can deliver any more. It does so itself, because the slot
--- may have another reader than our connector. Above READ COMMITTED, that could fail the caller's transaction.
-CREATE FUNCTION outbox_note_removed() RETURNS trigger
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-DECLARE
-  outbox CONSTANT regclass := coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass);
-  removed record;
-BEGIN
-  IF NOT EXISTS (
-    SELECT FROM outbox_home.outbox_registry AS entry
-    WHERE outbox_table = outbox AND relay IN ('cdc', 'unknown')
-      AND EXISTS (SELECT FROM pg_get_replication_slots() AS s WHERE starts_with(s.slot_name, entry.slot_name)
-                  AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database())))
-     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
-  THEN
-    RETURN NULL;
-  ELSIF TG_OP = 'TRUNCATE' THEN
-    EXECUTE format(
-      'INSERT INTO %s SELECT $1, coalesce(first_position, position), id, $2 FROM %s WHERE published_at IS NULL ON CONFLICT DO NOTHING',
-      $name$outbox_home.outbox_removed$name$, outbox)
-    USING outbox, outbox_home.outbox_wal_end();
-    -- An older snapshot hides the rows that have committed since, and TRUNCATE removes them too.
-    INSERT INTO outbox_home.outbox_removed
-    SELECT outbox, -9223372036854775808, gen_random_uuid(), outbox_home.outbox_wal_end(), outbox_home.outbox_last_position(outbox)
-    WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable');
-    RETURN NULL;
-  ELSIF TG_OP = 'INSERT' THEN
-    removed := NEW;
-  ELSE
-    removed := OLD;
-  END IF;
-  INSERT INTO outbox_home.outbox_removed
-  VALUES (outbox, coalesce(removed.first_position, removed.position), removed.id, outbox_home.outbox_wal_end()) ON CONFLICT DO NOTHING;
-  IF random() < 0.001 AND current_setting('transaction_isolation') = 'read committed' THEN
-    DELETE FROM outbox_home.outbox_removed WHERE ctid = ANY (ARRAY(
-      SELECT ctid FROM outbox_home.outbox_removed
-      WHERE ctid = ANY (ARRAY(SELECT ctid FROM outbox_home.outbox_removed WHERE outbox_table = outbox ORDER BY position LIMIT 4000))
-        AND lsn < ALL (
-          SELECT restart_lsn FROM outbox_home.outbox_shards AS shard JOIN pg_replication_slots AS s ON s.slot_name = shard.slot_name
-          WHERE outbox_table = outbox AND restart_lsn IS NOT NULL)
-      FOR UPDATE SKIP LOCKED));
-  END IF;
-  RETURN NULL;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_note_removed() IS 'Private: lists the rows that somebody else removes before the CDC relay has settled them.';
-
--- Creates the triggers that call outbox_note_removed, unless they exist, and makes them fire in every session. The relays
--- turn the setting outbox.marking on while they settle rows. The function locks the table as outbox_create_replay_trigger does.
-CREATE FUNCTION outbox_create_removal_triggers(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-SET lock_timeout = '3s'
-AS $function$
-DECLARE
-  is_pending CONSTANT text := $sql$OLD.published_at IS NULL AND current_setting('outbox.marking', true) IS DISTINCT FROM 'on'$sql$;
-  lacking record;
-BEGIN
-  FOR lacking IN
-    SELECT wanted.*, tgenabled FROM (VALUES
-      ('outbox_removed_by_delete', 'AFTER DELETE', format('ROW WHEN (%s)', is_pending)),
-      ('outbox_removed_by_insert', 'AFTER INSERT', 'ROW WHEN (NEW.published_at IS NOT NULL)'),
-      ('outbox_removed_by_truncate', 'BEFORE TRUNCATE', 'STATEMENT'),
-      ('outbox_removed_by_update', 'AFTER UPDATE OF published_at', format('ROW WHEN (%s AND NEW.published_at IS NOT NULL)', is_pending))
-    ) AS wanted (name, event, scope)
-    LEFT JOIN pg_trigger ON tgrelid = outbox AND tgname = name WHERE tgenabled IS DISTINCT FROM 'A' ORDER BY name
-  LOOP
-    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', outbox);
-    SET LOCAL lock_timeout = '200ms';
-    IF lacking.tgenabled IS NULL THEN
-      EXECUTE format('CREATE TRIGGER %I %s ON %s FOR EACH %s EXECUTE FUNCTION %s()',
-        lacking.name, lacking.event, outbox, lacking.scope, $name$outbox_home.outbox_note_removed$name$);
-    END IF;
-    EXECUTE format('ALTER TABLE %s ENABLE ALWAYS TRIGGER %I', outbox, lacking.name);
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_create_removal_triggers(regclass) IS 'Private: part of outbox_regenerate.';
-
--- Returns whether outbox_removed lists every removed row whose change is still in a slot. The triggers must have been on since
--- before the slot's oldest transaction, whose ID is at least its catalog_xmin. An ID that is old enough to wrap around can
--- only make the answer false. A partition's triggers may be newer if they were created with it.
-CREATE FUNCTION outbox_lists_removed(slot text, outbox regclass) RETURNS boolean
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT (outbox_home.outbox_entry(outbox)).relay = 'cdc' AND count(*) FILTER (WHERE tgrelid = outbox) = 4
-     AND bool_and(tgenabled = 'A' AND (age(pg_trigger.xmin) > age(s.catalog_xmin) OR pg_trigger.xmin = pg_inherits.xmin) IS TRUE)
-  FROM pg_trigger LEFT JOIN pg_inherits ON inhrelid = tgrelid, pg_replication_slots AS s
-  WHERE s.slot_name = slot AND starts_with(tgname, 'outbox_removed_by_')
-    AND tgrelid IN (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox))
-$function$;
-
-COMMENT ON FUNCTION outbox_lists_removed(text, regclass) IS 'Private: whether outbox_removed is complete for a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6023,7 +5629,7 @@ DECLARE
   read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database())
-     AND NOT EXISTS (SELECT FROM outbox_home.outbox_baselines WHERE slot_name = slot) THEN
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_served_by(slot)) THEN
     RAISE EXCEPTION USING
       ERRCODE = 'undefined_object',
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),
@@ -6099,45 +5705,15 @@ COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that the relay is about to confirm an LSN to its slot, so that the baselines stay valid. A baseline that the slot
--- has already passed is left as it is, because another program has moved the slot.
---
--- The commit is flushed, and so are all earlier commits. The relay therefore also calls this function with NULL, before it
--- sends rows that it has read from a table. A writer may have committed those rows asynchronously.
-CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
+-- Records why the CDC relay gets no changes from its slot, for outbox_status. NULL says that the slot delivers again.
+CREATE FUNCTION outbox_cdc_obstacle(slot text, reason text) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  UPDATE outbox_home.outbox_baselines
-  SET confirmed_lsn = CASE
-    WHEN confirmed_lsn >= (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot) THEN greatest(confirmed_lsn, lsn)
-    ELSE confirmed_lsn END
-  WHERE slot_name = slot
+  UPDATE outbox_home.outbox_slots SET obstacle = left(reason, 500) WHERE slot_name = slot AND obstacle IS DISTINCT FROM left(reason, 500)
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_confirm(text, pg_lsn) IS
-  'Private: OutboxCdcSource calls it before it confirms an LSN, and before it sends rows from a table.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns whether a connector's stored offset dates from before its slot was last dropped for good.
---
--- OutboxCdcSource calls this function when the current slot does not contain the transaction of the stored offset. The
--- connector has to find out whether the database has lost that transaction, for example in a restore. A database that has
--- the record of the drop also has every earlier commit. If the result is true, the transaction was therefore not lost, and
--- the connector ignores the offset.
---
--- The database may have moved to another server, and "commit_lsn" could then belong to the WAL of either server. The
--- function therefore compares the time as well as the LSN.
-CREATE FUNCTION outbox_cdc_precedes_drop(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND commit_lsn <= dropped_lsn AND committed_at <= dropped_at)
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_precedes_drop(text, pg_lsn, timestamptz) IS
-  'Private: whether a stored offset belongs to a slot that was dropped for good.';
+COMMENT ON FUNCTION outbox_cdc_obstacle(text, text) IS 'Private: records why the stream of a slot does not deliver.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6148,29 +5724,23 @@ EXECUTE pg_catalog.replace($source$
 -- The function takes these steps:
 --
 -- 1. It assigns the given slot and publication to each outbox that was never given a slot, provided that the given slot can
---    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
---    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
+--    deliver the outbox's rows.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
---    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
--- 4. It records the files of the published tables, and moves the bookmarks of repeated scans forward.
+-- 4. It moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   cluster CONSTANT text := outbox_home.outbox_cluster();
-  declares_moves CONSTANT boolean := (current_setting('outbox.knows_moves', true) = 'on') IS TRUE;
   outbox regclass;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
   FOR outbox IN
-    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
-    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
-      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
-      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
-      AND outbox_home.outbox_is_owned(outbox_table)
+    UPDATE outbox_home.outbox_registry AS entry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot <> 'outbox' AND outbox_home.outbox_lacks_slot(entry)
       AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
     RETURNING outbox_table
   LOOP
@@ -6183,10 +5753,6 @@ BEGIN
   SELECT slot, publication, cluster
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
-  UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
-  IF NOT declares_moves THEN -- An older connector would never return to the slot.
-    PERFORM outbox_home.outbox_cdc_bypass(slot, false), outbox_home.outbox_cdc_obstacle(slot, NULL::text);
-  END IF;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -6201,7 +5767,6 @@ BEGIN
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
     PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
-  PERFORM outbox_home.outbox_note_published_files(slot);
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;
@@ -6272,10 +5837,14 @@ BEGIN
     IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> outbox_home.outbox_cluster()) THEN
       PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
     END IF;
-    INSERT INTO outbox_home.outbox_slots (slot_name, is_dropped, dropped_lsn, dropped_at)
-    VALUES (slot, true, outbox_home.outbox_wal_end(), clock_timestamp())
-    ON CONFLICT (slot_name) DO UPDATE
-    SET is_dropped = true, dropped_lsn = excluded.dropped_lsn, dropped_at = excluded.dropped_at, relay_cluster = NULL, undecodable_at = NULL;
+    IF EXISTS (SELECT FROM outbox_home.outbox_slots JOIN pg_replication_slots AS s ON s.slot_name = slot AND wal_status <> 'lost'
+               WHERE outbox_slots.slot_name = slot AND rowless_until IS NOT NULL) THEN
+      RAISE object_not_in_prerequisite_state USING
+        MESSAGE = format('Slot "%s" can have events from before the upgrade that have no row yet. Nothing was changed.', slot),
+        HINT = 'Start the upgraded connector, which gives them rows.';
+    END IF;
+    INSERT INTO outbox_home.outbox_slots (slot_name, is_dropped) VALUES (slot, true)
+    ON CONFLICT (slot_name) DO UPDATE SET is_dropped = true, relay_cluster = NULL, undecodable_at = NULL;
     RETURN QUERY SELECT slot FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
   END LOOP;
 END
@@ -6320,23 +5889,6 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a publication contains a table.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns a string that identifies how an outbox is included in a publication. The string consists of the OIDs and versions
--- (xmin) of the rows in pg_publication and pg_publication_rel. It changes if the publication is altered, or if the table is
--- removed from it and added again. The slot can then have missed rows, so a baseline applies only while the string stays
--- the same.
-CREATE FUNCTION outbox_publication_entry(outbox regclass, publication text) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT concat_ws(' ', p.oid, p.xmin, entry.oid, entry.xmin)
-  FROM pg_publication AS p LEFT JOIN pg_publication_rel AS entry ON entry.prpubid = p.oid AND entry.prrelid = outbox
-  WHERE p.pubname = publication::name
-$function$;
-
-COMMENT ON FUNCTION outbox_publication_entry(regclass, text) IS 'Private: part of outbox_cdc_baselines.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6490,8 +6042,8 @@ AS $function$
       THEN 'it is not the registered slot of an outbox that OutboxCdcSource reads, so nothing would create it again'
     ELSE coalesce(
       outbox_home.outbox_takeover_problem(slot, min(publication)),
-      min(format('events of %s may exist only in the slot, because these roles can insert and delete its rows: ', outbox)
-          || outbox_home.outbox_direct_writers(outbox))) END
+      (SELECT 'it can have events from before the upgrade that have no row yet. Start the upgraded connector, which gives them rows'
+       FROM outbox_home.outbox_slots WHERE slot_name = slot AND rowless_until IS NOT NULL)) END
   FROM outbox_home.outbox_served_by(slot)
 $function$;
 
@@ -6508,6 +6060,20 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_note_spill_check(text) IS 'Private: records when outboxctl spill last looked at a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Puts the slots of an outbox into use again, after they were dropped for good. admin/3_slot.sql calls it when the slots exist.
+CREATE FUNCTION outbox_use_slots(outbox regclass) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_slots SET is_dropped = false
+  WHERE is_dropped AND slot_name IN (SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox)
+    AND slot_name IN (SELECT slot_name::text FROM pg_replication_slots)
+$function$;
+
+COMMENT ON FUNCTION outbox_use_slots(regclass) IS 'Private: part of admin/3_slot.sql.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6541,63 +6107,6 @@ $function$;
 
 COMMENT ON FUNCTION outbox_wal_end() IS
   'Private: an LSN that separates what has been written from what a logical slot reads later.';
-
-CREATE FUNCTION outbox_cdc_wal_end() RETURNS pg_lsn
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_wal_end()
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_wal_end() IS 'Private: outbox_wal_end for OutboxCdcSource.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard", records
--- that an operator has discarded or corrected an event. The slot can still deliver the original version of that event
--- again. The CDC relay calls this function to recognize the original, so that it does not publish it.
---
--- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
--- - Normally, lsn is the event's LSN as a number, and table_of is NULL. The entry applies only to the change with that
---   event ID and that LSN.
--- - The relay may have read the event from the outbox table instead of the slot. In that case, the relay
---   does not know the LSN of such a row's insert. lsn is then only an upper bound, and table_of names the event's outbox
---   as schema.table. The entry applies to every change of that outbox that has the event's ID and an LSN below the bound.
-CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, table_of text)
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, nspname || '.' || relname
-  FROM outbox_home.outbox_held_discards AS discard
-  LEFT JOIN pg_class AS class ON class.oid = discard.table_of LEFT JOIN pg_namespace AS home ON home.oid = relnamespace
-  WHERE discard.event_id = ANY (event_ids) AND discard.slot_name || '' = slot
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_discards_of(text, uuid[]) IS
-  'Private: the remembered discards of these events in a slot.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Lists the parked events of a slot that have "failed a task": Kafka, an SMT or a converter raised an error for the event,
--- and that error caused the Kafka Connect task to fail. The column outbox_held.is_refused marks these events. The CDC relay
--- calls this function to schedule automatic retries for some of them.
---
--- In the result, place is the event's sequence number in outbox_held, and aggregate_hash identifies its aggregate. attempts
--- counts the event's failures since an operator last retried it.
-CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
-AS $function$
-  SELECT held.place, held.aggregate_hash, coalesce(held.reason, ''), held.attempts
-  FROM (SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND is_refused AND state = 'parked' OFFSET 0) AS held
-  WHERE held.outbox_table IN (SELECT outbox_table FROM outbox_home.outbox_registry)
-  ORDER BY held.place
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_failed_events(text) IS
-  'Private: the events of a slot that were parked after they had failed a task. The relay retries some of them by itself.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6624,11 +6133,11 @@ EXECUTE pg_catalog.replace($source$
 -- this function to find out which new events have to wait behind held events.
 --
 -- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
--- place). Sorting is disabled, and only that index provides the order of the ORDER BY.
+-- outbox_table, row_position). Sorting is disabled, and only that index provides the order of the ORDER BY.
 --
 -- For the same purpose, the conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities.
 -- With plain equalities, the planner would know that both columns are constant, so the rows would only have to be ordered
--- by place. The primary key (slot_name, place) provides that order too. The planner would then scan the primary key if the
+-- by position. The primary key provides that order too. The planner would then scan the primary key if the
 -- table's statistics show one large aggregate, which means an aggregate with many held events.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
@@ -6641,35 +6150,11 @@ AS $function$
   SELECT hash FROM unnest(hashes) AS hash,
   LATERAL (
     SELECT FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
-    ORDER BY aggregate_hash DESC, slot_name DESC, place DESC LIMIT 1) AS found
+    ORDER BY aggregate_hash DESC, slot_name DESC, outbox_table DESC, row_position DESC LIMIT 1) AS found
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_among(text, bigint[]) IS
   'Private: those of the given aggregates that have held events.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
--- From this call on, outbox_cdc_hold lets only this session store ("hold") events for the slot in outbox_held, the table of
--- events that the relay cannot send yet.
---
--- The function also prunes outbox_held_discards, which lets the relay recognize a discarded or corrected event if the slot
--- sends it again. It deletes the entries before the slot's restart_lsn, because the slot cannot repeat those events. It
--- also deletes those beyond the end of the WAL, which come from another server's dump and could match a later event here.
-CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  INSERT INTO outbox_home.outbox_held_slots (slot_name, relay_session) VALUES (slot, session)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, is_served = true;
-  DELETE FROM outbox_home.outbox_held_discards
-  WHERE slot_name = slot AND (
-    lsn < (SELECT restart_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot AND database = current_database())
-    OR lsn > (SELECT outbox_home.outbox_wal_end()));
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
-  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot, and forgets the discards that the slot has passed.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6705,113 +6190,43 @@ COMMENT ON FUNCTION outbox_cdc_held_changes(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records what happened when the CDC relay tried to send events from outbox_held. That table has the events that the relay
--- could not send when they arrived. An event in it is "parked" if the event itself cannot be sent, for example because it
--- is too large.
+-- Records what has happened to held events. The arrays have one element for each event, and its outcome is one of these:
 --
--- The four arrays have one element for each event. An event is identified by its place, which is its sequence number in
--- outbox_held. The outcome is one of these:
+-- - 'delivered': Kafka has acknowledged the event. It leaves the list, and its row is settled.
+-- - 'refused': the event has caused the Kafka Connect task to fail. It is parked, and gets is_refused.
+-- - Any other outcome, such as 'parked', is the event's new state.
 --
--- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held, and settles its row.
--- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
--- - Any other outcome, such as 'parked': the event has to stay in outbox_held. The function stores the outcome as the
---   event's new state.
---
--- A parked event normally blocks only its own aggregate. If its column holds_topic is true, it blocks its whole topic. For
--- the outcome 'refused', the function chooses the value of holds_topic as follows:
---
--- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
--- - If the event was not parked yet, holds_topic becomes true only if another parked event of the same topic was refused
---   within the last ten minutes.
-CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+-- A refused event blocks its whole topic if another parked event of that topic was refused within the last ten minutes. If it
+-- was parked already, an automatic retry has failed, and holds_topic keeps its value.
+CREATE FUNCTION outbox_cdc_held_results(slot text, outbox regclass, positions bigint[], ids uuid[], outcomes text[], topics text[], reasons text[])
+RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $function$
-DECLARE
-  sent record;
 BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS served WHERE served.outbox = outbox_cdc_held_results.outbox) THEN
+    RETURN;
+  END IF;
   UPDATE outbox_home.outbox_held AS held
   SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
       attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(),
       is_refused = CASE outcome WHEN 'refused' THEN true WHEN 'parked' THEN false ELSE is_refused END,
       first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
       holds_topic = CASE WHEN outcome <> 'refused' THEN false
-        WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
+        WHEN held.state = 'parked' THEN held.holds_topic
         ELSE EXISTS (
-        SELECT FROM outbox_home.outbox_held AS other
-        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
-          AND other.last_at > now() - interval '10 minutes') END
-  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
-  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
-
-  FOR sent IN
-    WITH deleted AS (
-      DELETE FROM outbox_home.outbox_held
-      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
-      RETURNING outbox_table, row_position, event_id)
-    SELECT outbox_table, array_agg(row_position) AS positions, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
-  LOOP
-    PERFORM outbox_home.outbox_settle_held(slot, sent.outbox_table, sent.positions, sent.ids);
-  END LOOP;
+          SELECT FROM outbox_home.outbox_held AS other
+          WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+            AND other.last_at > now() - interval '10 minutes') END
+  FROM unnest(positions, ids, outcomes, topics, reasons) AS given (position, id, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND held.event_id = given.id AND (held.outbox_table = outbox AND held.row_position = given.position) IS TRUE;
+  PERFORM outbox_home.outbox_settle_listed(outbox, array_agg(position), array_agg(id))
+  FROM unnest(positions, ids, outcomes) AS given (position, id, outcome) WHERE outcome = 'delivered';
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
-  'Private: deletes the held events that Kafka has acknowledged and settles their rows, and records why others stay.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. That table has the events
--- that the relay could not send when they arrived.
---
--- The column "place" is an event's sequence number. The page begins with the first event that is not parked, and whose
--- place is greater than the argument "after". is_last is true for the slot's last event.
---
--- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
--- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
---
--- The three arrays are NULL for an event that the relay must not send yet. There are two such cases:
--- - The event is parked, which means that an attempt to send it has failed, for example because it is too large.
--- - outbox_held still has an event of the same aggregate whose place lies before this page. That earlier event must be sent
---   first.
---
--- The subquery "oldest" finds the first event of an aggregate. Its unusual conditions and its ORDER BY force the planner to
--- use the index outbox_held_aggregate. With plain equalities, the planner could scan the primary key instead. The header of
--- outbox_cdc_held_among has the details.
-CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
-RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
-               column_names text[], column_types text[], column_texts text[])
-LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_sort = off
-SET jit = off
-AS $function$
-  WITH start AS MATERIALIZED (
-    SELECT place FROM outbox_home.outbox_held WHERE slot_name = slot AND place > after AND state <> 'parked' ORDER BY place LIMIT 1),
-  page AS MATERIALIZED (
-    SELECT * FROM outbox_home.outbox_held WHERE slot_name = slot AND place >= (TABLE start) ORDER BY place LIMIT max_rows),
-  behind AS MATERIALIZED (
-    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash),
-    LATERAL (
-      SELECT place FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
-      ORDER BY aggregate_hash, slot_name, place LIMIT 1) AS oldest -- as in outbox_cdc_held_among
-    WHERE oldest.place < (TABLE start)),
-  sized AS (
-    SELECT page.*, is_free, sum(bytes * is_free::integer) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING) - bytes * is_free::integer AS bytes_before
-    FROM page, LATERAL (SELECT state <> 'parked' AND aggregate_hash NOT IN (TABLE behind)) AS verdict (is_free))
-  SELECT place, place = (SELECT max(place) FROM outbox_home.outbox_held WHERE slot_name = slot), aggregate_hash, topic, state,
-         coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
-         CASE WHEN is_free THEN column_names END, CASE WHEN is_free THEN column_types END, CASE WHEN is_free THEN column_texts END
-  FROM sized LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE bytes_before < max_bytes
-  ORDER BY place
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
-  'Private: the next held events of a slot. Those that are parked, or wait for an event before the page, come without their columns.';
+COMMENT ON FUNCTION outbox_cdc_held_results(text, regclass, bigint[], uuid[], text[], text[], text[]) IS
+  'Private: settles the held events that Kafka has acknowledged, and records why others stay.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6832,7 +6247,7 @@ BEGIN
   IF stored IS NOT NULL THEN
     EXECUTE format(
       $query$SELECT count(*) FILTER (WHERE NOT (%s AND %s)) = $3 FROM (
-         SELECT position, first_position, id, aggregate_id, published_at FROM %s
+         SELECT position, id, aggregate_id, published_at FROM %s
          WHERE published_at IS NULL AND position BETWEEN $1 AND $2 ORDER BY position LIMIT $3) AS event$query$,
       outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox), outbox)
     INTO saves_work USING outbox_home.outbox_first_waiting(outbox), stored, min_rows;
@@ -6856,21 +6271,18 @@ DECLARE
   reached bigint;
 BEGIN
   SELECT * INTO basis, stored FROM outbox_home.outbox_stored_held_until(slot, outbox);
-  UPDATE outbox_home.outbox_baselines SET held_until = NULL
-  WHERE slot_name = slot AND outbox_table = outbox AND held_until IS NOT NULL AND stored IS NULL;
-  IF settled IS NULL OR settled <= stored OR outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
+  IF settled IS NULL OR outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
     RETURN;
   END IF;
   EXECUTE format(
     $query$SELECT coalesce((
        SELECT position - 1 FROM (
-         SELECT position, first_position, id, aggregate_id, published_at, row_number() OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS number
+         SELECT position, id, aggregate_id, published_at, row_number() OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS number
          FROM %s WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position OFFSET 0) AS event
        WHERE number = $3 OR %s AND %s ORDER BY position LIMIT 1), $2)$query$,
     outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
-  INTO reached USING coalesce(stored, -9223372036854775807), settled, max_rows;
-  UPDATE outbox_home.outbox_baselines SET held_basis = basis, held_until = reached
-  WHERE slot_name = slot AND outbox_table = outbox AND reached IS DISTINCT FROM stored;
+  INTO reached USING coalesce(stored, -9223372036854775807), greatest(settled, stored), max_rows;
+  PERFORM outbox_home.outbox_set_bookmark('held until'::text, slot || ' ' || outbox::oid, basis, reached::numeric, true);
 END
 $function$;
 
@@ -6885,8 +6297,10 @@ AS $function$
 BEGIN
   basis := concat_ws(' ', outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_basis(outbox),
                      pg_relation_filenode($name$outbox_home.outbox_held$name$));
-  SELECT held_until INTO stored FROM outbox_home.outbox_baselines
-  WHERE slot_name = slot AND outbox_table = outbox AND held_basis = basis AND held_until <= outbox_home.outbox_last_position(outbox);
+  stored := outbox_home.outbox_bookmark('held until'::text, slot || ' ' || outbox::oid, basis, false);
+  IF stored > outbox_home.outbox_last_position(outbox) THEN
+    stored := NULL;
+  END IF;
 END
 $function$;
 
@@ -6894,212 +6308,83 @@ COMMENT ON FUNCTION outbox_stored_held_until(text, regclass) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Appends the events that the CDC relay cannot send yet to outbox_held. "events" is a JSON array with one object for each
--- event. Each event gets the next sequence number, which is called its "place". The function returns the last place that
--- was assigned before this call.
---
--- An event that has come through the slot has an LSN. An event that the relay has read from the outbox table has none.
---
--- 1. The function reserves the places. "session" identifies the relay's current connection to the slot. The relay has
---    registered that session with outbox_cdc_held_begin. The call fails if another session has since registered for the
---    slot.
--- 2. The function finds each event's outbox by the table name in the event. It uses default_outbox if that table has been
---    renamed or dropped.
--- 3. If an event is already stored, the function moves it to its new place at the end, to keep the events in the order of
---    the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay then
---    restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B. Moving B
---    to the end puts B behind A again. An event that was stored from the table keeps its place.
--- 4. The function inserts the events that are not stored yet, except those that an operator has discarded. The relay
---    checks outbox_held_discards itself, but an operator can discard an event between that check and this call.
-CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
+-- Lists rows of an outbox in outbox_held, unless they are listed. The arrays have one element for each row.
+CREATE FUNCTION outbox_cdc_list_held(slot text, outbox regclass, positions bigint[], ids uuid[], hashes bigint[], topics text[], states text[], reasons text[])
+RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
+SET search_path = pg_catalog, pg_temp SET jit = off
 AS $function$
-DECLARE
-  place_before bigint;
-  -- For the events of an outbox that was renamed or dropped.
-  default_outbox CONSTANT regclass := coalesce(
-    (SELECT min(outbox_table) FROM outbox_home.outbox_shards WHERE slot_name = slot AND relay IN ('cdc', 'switching'))::regclass,
-    (SELECT min(outbox_table) FROM outbox_home.outbox_registry)::regclass);
 BEGIN
-  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + jsonb_array_length(events)
-  WHERE slot_name = slot AND relay_session = session
-  RETURNING last_place - jsonb_array_length(events) INTO place_before;
-  IF NOT FOUND THEN
-    RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another session has taken over slot "%s".', slot);
-  END IF;
-
-  WITH outboxes AS MATERIALIZED (
-    SELECT outbox_table, nspname || '.' || relname AS table_name
-    FROM outbox_home.outbox_registry JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace),
-  given AS MATERIALIZED (
-    SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
-           row_number() OVER (PARTITION BY event.hash ORDER BY event.ordinality) AS number_in_aggregate,
-           (SELECT place FROM outbox_home.outbox_held AS held
-            WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
-              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox AND held.row_position = event.position
-                       ELSE held.lsn = event.lsn AND coalesce(held.row_position = event.position, true) END LIMIT 1) AS old_place
-    FROM ROWS FROM (jsonb_to_recordset(events) AS (
-      id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[], position bigint)) WITH ORDINALITY AS event,
-    LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
-  known AS MATERIALIZED (SELECT outbox_home.outbox_cdc_held_among(slot, ARRAY(SELECT hash FROM given WHERE number_in_aggregate = 1))),
-  moved AS (
-    UPDATE outbox_home.outbox_held AS held
-    SET place = given.new_place, lsn = given.lsn, row_position = given.position, is_first = false,
-        stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
-    WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL)
-  INSERT INTO outbox_home.outbox_held (
-    slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes, stored_lsn, row_position, is_first)
-  SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
-         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
-         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position,
-         (number_in_aggregate = 1 AND hash NOT IN (TABLE known)) IS TRUE
-  FROM given
-  WHERE old_place IS NULL
-    -- A discard settles its row, so a pending row that the relay has read from the table is another event.
-    AND NOT EXISTS (
-      SELECT FROM outbox_home.outbox_held_discards AS discard
-      WHERE discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND CASE WHEN discard.table_of IS NULL THEN given.lsn = discard.lsn ELSE discard.table_of = given.outbox AND given.lsn < discard.lsn END);
-  RETURN place_before;
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, added) VALUES (slot, cardinality(ids))
+  ON CONFLICT (slot_name) DO UPDATE SET added = known.added + excluded.added, is_served = true;
+  INSERT INTO outbox_home.outbox_held (slot_name, outbox_table, committed_at, attempts, row_position, event_id, aggregate_hash, topic, state, reason)
+  SELECT slot, outbox, now(), (state = 'parked')::integer, given.*
+  FROM unnest(positions, ids, hashes, topics, states, reasons) AS given (position, id, hash, topic, state, reason)
+  ON CONFLICT DO NOTHING;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
-  'Private: appends events to outbox_held, and returns the place before the first.';
+COMMENT ON FUNCTION outbox_cdc_list_held(text, regclass, bigint[], uuid[], bigint[], text[], text[], text[]) IS 'Private: lists rows as held.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns one parked event with its content, so that the CDC relay can retry the event automatically. A parked event is one
--- that the relay has failed to send, and keeps in outbox_held.
+-- Returns the next page of a slot's held events, in the order of their outboxes and positions. The page begins with the first
+-- event after the given one that is not parked, and has only events of that event's outbox.
 --
--- at_place is the event's value in the column outbox_held.place, which is a sequence number. The result is empty if the
--- event is not parked, or if an earlier event of its aggregate is still in outbox_held.
---
--- The result has the same columns as the result of outbox_cdc_held_page. The relay cannot use that function for the retry,
--- because outbox_cdc_held_page omits the content of parked events.
---
--- The subquery finds the aggregate's first event in outbox_held. Its conditions and its ORDER BY force the planner to use
--- the index outbox_held_aggregate. The header of outbox_cdc_held_among explains this technique.
-CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
-RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
-               column_names text[], column_types text[], column_texts text[])
+-- is_free is false if the event is parked, or if its aggregate has a held event before the page. is_refused shows that the event
+-- has once failed a task.
+CREATE FUNCTION outbox_cdc_next_held(slot text, after_outbox regclass, after_position bigint, max_rows integer)
+RETURNS TABLE (outbox oid, row_position bigint, event_id uuid, aggregate_hash bigint, topic text, state text, is_free boolean, is_refused boolean)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_sort = off SET jit = off
 AS $function$
-  SELECT held.place, false, held.aggregate_hash, topic, state, coalesce(home.nspname, 'public'), coalesce(class.relname, 'outbox'),
-         column_names, column_types, column_texts
-  FROM outbox_home.outbox_held AS held
-  LEFT JOIN pg_class AS class ON class.oid = outbox_table LEFT JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE slot_name = slot AND held.place = at_place AND state = 'parked' AND at_place = (
-    SELECT oldest.place FROM outbox_home.outbox_held AS oldest
-    WHERE oldest.aggregate_hash BETWEEN held.aggregate_hash AND held.aggregate_hash AND oldest.slot_name || '' = slot
-    ORDER BY oldest.aggregate_hash, oldest.slot_name, oldest.place LIMIT 1) -- as in outbox_cdc_held_among
+  WITH start AS MATERIALIZED (
+    SELECT outbox_table, row_position FROM outbox_home.outbox_held
+    WHERE slot_name = slot AND (outbox_table, row_position) > (after_outbox, after_position) AND state <> 'parked'
+    ORDER BY slot_name, outbox_table, row_position LIMIT 1),
+  page AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_held
+    WHERE outbox_table = (SELECT outbox_table FROM start) AND row_position >= (SELECT row_position FROM start) AND slot_name || '' = slot
+    ORDER BY row_position FETCH FIRST (max_rows) ROWS WITH TIES),
+  behind AS MATERIALIZED (
+    SELECT hash FROM (SELECT DISTINCT aggregate_hash FROM page) AS aggregates (hash), start,
+    LATERAL (
+      SELECT outbox_table, row_position FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
+      ORDER BY aggregate_hash, slot_name, outbox_table, row_position LIMIT 1) AS oldest -- as in outbox_cdc_held_among
+    WHERE (oldest.outbox_table, oldest.row_position) < (start.outbox_table, start.row_position))
+  SELECT outbox_table::oid, row_position, event_id, aggregate_hash, topic, state, state <> 'parked' AND aggregate_hash NOT IN (TABLE behind), is_refused
+  FROM page ORDER BY row_position
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
-  'Private: a parked event with its columns, in the form of outbox_cdc_held_page, if it is the first held one of its aggregate.';
+COMMENT ON FUNCTION outbox_cdc_next_held(text, regclass, bigint, integer) IS 'Private: the next held events of a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finds the retried events in outbox_held, the table in which the CDC relay holds the events that it cannot send yet. A
--- retried event has caused the Kafka Connect task to fail (is_refused), and an operator has since released it to be sent
--- again. An event's "place" is its sequence number in outbox_held. The function searches from first_place to last_place,
--- inclusive, and returns the places of the retried events.
---
--- The CDC relay needs to know these events, because an SMT could drop one of them by mistake:
--- 1. The event causes the task to fail. To diagnose the failure, the task may make a trial run, which passes the event
---    through a second instance of each SMT.
--- 2. During that trial run, an SMT that removes duplicates stores the event's ID.
--- 3. When the relay sends the event again, that SMT finds the ID and drops the event.
---
--- The relay therefore calls this function before it sends held events. If an SMT then drops a retried event, the relay
--- parks that event, so that it is not lost. A parked event stays in outbox_held until an operator releases or discards it.
-CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
+-- Lists the events of a slot that are parked because Kafka, an SMT or a converter has failed the task at them. The CDC relay
+-- retries some of them by itself. "attempts" counts the failures since an operator last retried the event, and is_first says
+-- whether its aggregate has no earlier held event.
+CREATE FUNCTION outbox_cdc_refused_events(slot text)
+RETURNS TABLE (outbox oid, row_position bigint, event_id uuid, aggregate_hash bigint, reason text, attempts integer, is_first boolean)
 LANGUAGE sql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_sort = off SET jit = off
 AS $function$
-  SELECT place FROM outbox_home.outbox_held
-  WHERE slot_name = slot AND place BETWEEN first_place AND last_place AND is_refused AND state <> 'parked'
+  SELECT held.outbox_table::oid, held.row_position, held.event_id, held.aggregate_hash, coalesce(held.reason, ''), held.attempts, held.event_id = (
+    SELECT oldest.event_id FROM outbox_home.outbox_held AS oldest
+    WHERE oldest.aggregate_hash BETWEEN held.aggregate_hash AND held.aggregate_hash AND oldest.slot_name || '' = slot
+    ORDER BY oldest.aggregate_hash, oldest.slot_name, oldest.outbox_table, oldest.row_position LIMIT 1) -- as in outbox_cdc_held_among
+  FROM outbox_home.outbox_held AS held WHERE slot_name = slot AND is_refused AND state = 'parked'
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
-  'Private: the places of the held events that have failed a task, and that an operator has released since.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Restores the order of an outbox's held events after the relay has read rows from the table. The relay calls it before it
--- sends any held event.
---
--- Suppose that event A is in flight when the later event B of the same aggregate is held, and that the task then crashes.
--- The slot normally repeats both, which moves B behind A. If the slot is lost, A comes from the table and is stored behind
--- B, but nothing repeats B. This function therefore orders the events that the table supplies by the current positions of
--- their rows, ahead of the later events of their aggregate. It moves all events of such an aggregate to the end.
---
--- An event without a row keeps its place between its neighbors. The trigger outbox_order cannot see it, so a transaction
--- that it has overtaken has not moved. Nothing is sorted while the sequence is at fault, because the slot's order is better.
---
--- Only an event that is stored behind another one can spoil the order. The function therefore checks only the aggregates that
--- have got such an event since its last call.
-CREATE FUNCTION outbox_cdc_sort_held(slot text, session uuid, outbox regclass, baseline bigint) RETURNS void
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-DECLARE
-  place_before CONSTANT bigint := outbox_home.outbox_cdc_hold(slot, session, '[]'::jsonb);
-  sorted_place CONSTANT bigint := (SELECT (sorted_places ->> outbox::text)::bigint FROM outbox_home.outbox_held_slots WHERE slot_name = slot);
-  moved bigint;
-BEGIN
-  PERFORM outbox_home.outbox_served_filter(slot, outbox);
-  IF outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
-    RETURN;
-  END IF;
-  EXECUTE format(
-    $query$WITH changed AS MATERIALIZED (
-       SELECT DISTINCT aggregate_hash AS hash FROM %1$s WHERE slot_name = $1 AND place > $5 AND NOT is_first),
-     own AS (
-       SELECT place, aggregate_hash, event_id, row_position, count(*) OVER alike > 1 AND min(row_position) OVER alike <= $3 AS may_change
-       FROM changed, LATERAL (SELECT * FROM %1$s WHERE aggregate_hash = hash OFFSET 0) AS held
-       WHERE slot_name = $1 AND outbox_table = $2 WINDOW alike AS (PARTITION BY aggregate_hash)),
-     located AS MATERIALIZED (
-       SELECT place, aggregate_hash, (
-         SELECT CASE WHEN %3$s THEN event.position ELSE $3 + 1::numeric END FROM %2$s AS event
-         WHERE event.id = own.event_id AND (own.row_position IN (event.position, event.first_position)) IS TRUE LIMIT 1) AS rank
-       FROM own WHERE may_change),
-     ranked AS MATERIALIZED (
-       SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
-       FROM located WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
-     sorted AS (
-       SELECT place, $4 + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
-       FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
-     UPDATE %1$s AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = ($1, sorted.place)$query$,
-    $name$outbox_home.outbox_held$name$, outbox, outbox_home.outbox_table_condition(slot, outbox))
-  USING slot, outbox, baseline, place_before, coalesce(sorted_place, 0);
-  GET DIAGNOSTICS moved = ROW_COUNT;
-  UPDATE outbox_home.outbox_held_slots
-  SET last_place = last_place + moved, sorted_places = sorted_places || jsonb_build_object(outbox::text, last_place + moved) WHERE slot_name = slot;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_sort_held(text, uuid, regclass, bigint) IS
-  'Private: orders the held events up to a baseline by their positions.';
+COMMENT ON FUNCTION outbox_cdc_refused_events(text) IS 'Private: the events of a slot that were parked after they had failed a task.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
 -- there is no such standby.
 --
--- The CDC relay calls this function before it sends rows from a table, and after it has stored held events. It continues
--- only when the standbys have received those rows. Otherwise, a standby's synchronized copy of the slot could move past
--- events that the standby does not have, or Kafka could get an event that a failover undoes.
+-- The CDC relay calls this function before it sends rows that only the table has shown, or whose numbers it has recorded.
+-- It continues only when the standbys have received them. Otherwise, Kafka could get an event that a failover undoes.
 --
 -- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
 -- such a standby by either of these signs:
@@ -7133,15 +6418,7 @@ EXECUTE pg_catalog.replace($source$
 -- cannot send, and that waits for an operator. Operators call this function, directly or through outboxctl. The event stays
 -- parked until outbox_release is called.
 --
--- If the CDC relay has parked the event, the function changes the event in outbox_held. The column "place" orders the
--- events in that table. The event keeps its place, so the later events of its aggregate stay behind it. The slot can repeat
--- the original, uncorrected event, for example after a restart of the relay. The function therefore adds an entry to
--- outbox_held_discards, which makes the relay skip the original.
---
--- If the polling relay has parked the event, the event is not in outbox_held. It stays in the outbox table, and the table
--- <outbox>_parked lists it as parked.
---
--- With either relay, the function changes the event's row in the outbox table, if that row exists and is unpublished.
+-- The event keeps its position, so the later events of its original aggregate stay behind it.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7149,7 +6426,6 @@ AS $function$
 #variable_conflict use_variable
 DECLARE
   parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_correct'::text, outbox);
-  texts jsonb;
   is_parked boolean;
 BEGIN
   IF (jsonb_typeof(corrections) = 'object' AND corrections - '{aggregate_type, aggregate_id, event_type, payload, headers}'::text[] = '{}') IS NOT TRUE THEN
@@ -7158,21 +6434,8 @@ BEGIN
       MESSAGE = 'outbox_correct: expected an object with some of aggregate_type, aggregate_id, event_type, payload and headers.',
       HINT = 'For example ''{"event_type": "OrderPlaced", "payload": {"total": 12}}''.';
   END IF;
-  SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
-
-  -- The event keeps its place, and its aggregate's later events stay behind it. It replaces the original, which the slot
-  -- can repeat.
-  WITH corrected AS (
-    UPDATE outbox_home.outbox_held AS held
-    SET column_texts = ARRAY(
-      SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-    WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names)
-    RETURNING held.slot_name, held.lsn, held.stored_lsn),
-  remembered AS (
-    INSERT INTO outbox_home.outbox_held_discards
-    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
-    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-  SELECT EXISTS (SELECT FROM corrected) INTO is_parked;
+  PERFORM FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' FOR UPDATE;
+  is_parked := FOUND;
   IF NOT is_parked AND parked IS NOT NULL THEN
     EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
   END IF;
@@ -7180,7 +6443,7 @@ BEGIN
     RAISE EXCEPTION USING
       ERRCODE = 'invalid_parameter_value',
       MESSAGE = format('outbox_correct: %s is not a parked event of %s.', event_id, outbox),
-      HINT = 'outboxctl parked list shows the IDs. A message that holds no event can only be discarded.';
+      HINT = 'outboxctl parked list shows the IDs.';
   END IF;
   EXECUTE format(
     $sql$UPDATE %s SET
@@ -7204,19 +6467,8 @@ EXECUTE pg_catalog.replace($source$
 -- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
 -- NULL element leaves that column of the event unchanged.
 --
--- The function works in four steps:
---
--- 1. It corrects the events in outbox_held, the table in which the CDC relay stores the events that it cannot send yet. It
---    releases them by changing their state to 'queued'. The relay groups the events of that table by the column
---    aggregate_hash, and sends each group in the order of the column "place". The UPDATE changes neither column. An event
---    therefore stays in order with the events of its original aggregate, even if its aggregate type or ID is corrected. The
---    UPDATE wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for a wrapped
---    condition, so it can choose only the index on event_id, whatever the statistics say.
--- 2. It adds an entry to outbox_held_discards for each event from step 1. The slot can deliver ("repeat") the original,
---    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
---    that the corrected event replaces it.
--- 3. It corrects the events that are unpublished rows of the outbox table.
--- 4. After the last batch, it calls outbox_resume_repaired, which makes the relays pick up the corrected events.
+-- A held event keeps its position and its aggregate_hash, so it stays in order with the events of its original aggregate. After
+-- the last batch, outbox_resume_repaired makes the relays pick up the corrected events.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -7227,21 +6479,11 @@ SET enable_mergejoin = off
 SET jit = off
 AS $function$
 BEGIN
-  -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
-  -- It replaces the original, which the slot can repeat.
-  WITH corrected AS (
-    UPDATE outbox_home.outbox_held AS held
-    SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
-      SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
-                                WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
-      FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-    FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
-      AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox) IS TRUE
-    RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
-  INSERT INTO outbox_home.outbox_held_discards
-  SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
-  WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING;
+  -- IS TRUE leaves only the index on the ID, whatever the statistics say.
+  UPDATE outbox_home.outbox_held
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
+  WHERE event_id = ANY (event_ids) AND (outbox_table = outbox) IS TRUE;
+
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -7261,37 +6503,20 @@ EXECUTE pg_catalog.replace($source$
 -- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
 -- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
 --
--- 1. The function deletes the events from outbox_held, where the CDC relay stores the events that it cannot send yet.
--- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
--- 3. It settles the rows of those events, and marks the rows that wait for the polling relay, which have -1 as their LSN.
--- 4. It records in outbox_discarded the IDs of the rows that stay. "outboxctl replay" omits those events, unless the
---    operator names them by ID.
--- 5. After the last batch, it calls outbox_resume_repaired, which makes the relays notice the changes.
+-- It settles the rows of held events, and marks the others, which have -1 as their LSN. It records in outbox_discarded the IDs
+-- of the rows that stay, because "outboxctl replay" omits those events unless the operator names them. After the last batch,
+-- outbox_resume_repaired makes the relays notice the changes.
 CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
-DECLARE
-  of_slot record;
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
 
-  FOR of_slot IN
-    WITH deleted AS (
-      DELETE FROM outbox_home.outbox_held
-      WHERE event_id = ANY (event_ids)
-        AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox) IS TRUE
-      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
-    remembered AS (
-      INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
-      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-    SELECT slot_name, array_agg(row_position) AS positions, array_agg(event_id) AS ids FROM deleted GROUP BY slot_name
-  LOOP
-    PERFORM outbox_home.outbox_settle_held(of_slot.slot_name, outbox, of_slot.positions, of_slot.ids);
-  END LOOP;
+  PERFORM outbox_home.outbox_settle_listed(outbox, array_agg(row_position), array_agg(event_id))
+  FROM outbox_home.outbox_held WHERE event_id = ANY (event_ids) AND (outbox_table = outbox) IS TRUE;
   EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
   USING ARRAY(SELECT id FROM unnest(event_ids, lsns) AS given (id, lsn) WHERE lsn = -1);
   EXECUTE format(
@@ -7362,11 +6587,7 @@ EXECUTE pg_catalog.replace($source$
 -- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls this function to
 -- show events, and to select the events to correct or discard. The list has two parts.
 --
--- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
--- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
--- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
--- together with its LSN. An event that the relay has read from the outbox table instead of the slot has no LSN. The
--- function returns 0 as its LSN.
+-- The first part is the events that the CDC relay holds. Their LSN is returned as 0.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
 -- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
@@ -7389,12 +6610,12 @@ DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
-  -- ID and LSN identify a held event, because its place changes when the slot repeats it.
-  RETURN QUERY
-  SELECT event_id, coalesce(lsn - '0/0', 0)::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
-         CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
-         column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
-  FROM outbox_home.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
+  RETURN QUERY EXECUTE format(
+    $sql$SELECT event_id, 0::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%%' THEN 'awaits_topic' ELSE state END,
+       CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
+       (SELECT aggregate_type::text FROM %s WHERE id = held.event_id AND (position = held.row_position) IS TRUE LIMIT 1), nullif(topic, '')
+     FROM %s AS held WHERE outbox_table = $1 ORDER BY row_position$sql$, outbox, $name$outbox_home.outbox_held$name$)
+  USING outbox;
   IF parked IS NOT NULL THEN
     -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
     RETURN QUERY EXECUTE format(
@@ -7421,19 +6642,14 @@ EXECUTE pg_catalog.replace($source$
 -- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
 -- - Events that wait because their topic does not exist, or because Kafka denies access to that topic.
 --
--- An operator may have corrected an event with outbox_correct before releasing it. The relay must then send only the
--- corrected version, and never the original.
---
 -- The function takes these steps:
 --
 -- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
---    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
---    function with which the relay stores events.
+--    held events again. This update comes first so that the tables are locked in the same order as in
+--    outbox_cdc_list_held.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events, and settles their rows. It records them in
---    outbox_held_discards, so that the relay omits them if the slot redelivers them.
---    If "discard" is false, the function changes the events' state
---    to 'queued'. In that case, event_ids can be NULL to release all parked events.
+--    contains its ID. If "discard" is true, the function settles their rows. Otherwise it changes their state to
+--    'queued', and event_ids can be NULL to release all parked events.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7442,23 +6658,15 @@ DECLARE
   stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
   positions bigint[];
-  slots text[];
 BEGIN
-  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  -- First, as in outbox_cdc_list_held. The relay reads all its held events again when it sees the new number.
   UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
   WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
-    WITH discarded AS (
-      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
-    remembered AS (
-      INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
-      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position), array_agg(slot_name) INTO resolved, positions, slots FROM discarded;
-    PERFORM outbox_home.outbox_settle_held(slot, outbox, array_agg(position), array_agg(id))
-    FROM unnest(slots, positions, resolved) AS discarded (slot, position, id) GROUP BY slot;
+    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position) INTO resolved, positions FROM (
+      SELECT * FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) FOR UPDATE) AS chosen;
+    PERFORM outbox_home.outbox_settle_listed(outbox, positions, resolved);
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
@@ -7573,8 +6781,8 @@ COMMENT ON FUNCTION outbox_cleanup(interval, integer, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value of the outbox's column "position" that no unpublished row exceeds. outbox_renew_baseline
--- calls it. The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds.
+-- The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
 -- an unpublished row. The sequence alone is not enough, because rows that were loaded with explicit positions can lie above
 -- it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
@@ -7823,49 +7031,37 @@ AS $function$
     ('function', 'outbox_allow_untyped', 'regclass'),
     ('function', 'outbox_alter_each', 'regprocedure'),
     ('function', 'outbox_await_writers', 'regclass[]'),
-    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, taken_at, taken_by, order_basis, doubted_until, held_basis, held_until, trusted_until'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
-    ('function', 'outbox_cdc_baselines', 'text, text, boolean'),
-    ('function', 'outbox_cdc_bypass', 'text, boolean'),
     ('function', 'outbox_cdc_check', 'text, text'),
-    ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
-    ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
-    ('function', 'outbox_cdc_excluded', 'text, regclass, bigint, bigint, integer'),
-    ('function', 'outbox_cdc_failed_events', 'text'),
-    ('function', 'outbox_cdc_has_backlog', 'text'),
+    ('function', 'outbox_cdc_convert', 'text, text, pg_lsn, timestamp with time zone, bigint'),
+    ('function', 'outbox_cdc_convert_events', 'text, regclass, jsonb[], pg_lsn[], bigint'),
+    ('function', 'outbox_cdc_converted', 'text, boolean'),
+    ('function', 'outbox_cdc_flush', 'text'),
+    ('function', 'outbox_cdc_forget', 'uuid, bigint'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
     ('function', 'outbox_cdc_held_among', 'text, bigint[]'),
-    ('function', 'outbox_cdc_held_begin', 'text, uuid'),
     ('function', 'outbox_cdc_held_changes', 'text, bigint'),
-    ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
-    ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
+    ('function', 'outbox_cdc_held_results', 'text, regclass, bigint[], uuid[], text[], text[], text[]'),
     ('function', 'outbox_cdc_held_until', 'text, regclass'),
-    ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
-    ('function', 'outbox_cdc_may_advance', 'text'),
-    ('function', 'outbox_cdc_may_bypass', 'text'),
+    ('function', 'outbox_cdc_list_held', 'text, regclass, bigint[], uuid[], bigint[], text[], text[], text[]'),
+    ('function', 'outbox_cdc_next_held', 'text, regclass, bigint, integer'),
+    ('function', 'outbox_cdc_number', 'text, uuid, bigint, regclass, boolean, bigint[], uuid[]'),
     ('function', 'outbox_cdc_obstacle', 'text, text'),
-    ('function', 'outbox_cdc_parked_event', 'text, bigint'),
-    ('function', 'outbox_cdc_pending', 'text, regclass, bigint, bigint, bigint[], integer'),
-    ('function', 'outbox_cdc_precedes_drop', 'text, pg_lsn, timestamp with time zone'),
+    ('function', 'outbox_cdc_outboxes', 'text, text'),
+    ('function', 'outbox_cdc_refused_events', 'text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean'),
-    ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
-    ('function', 'outbox_cdc_row_states', 'text, regclass, bigint[], uuid[]'),
-    ('function', 'outbox_cdc_settle', 'text, text, bigint[], uuid[], bigint[]'),
+    ('function', 'outbox_cdc_resume', 'text, uuid, bigint'),
+    ('function', 'outbox_cdc_sequences', 'oid[]'),
+    ('function', 'outbox_cdc_settle_rows', 'text, regclass, bigint[], uuid[]'),
     ('function', 'outbox_cdc_slot_fault', 'text, text'),
-    ('function', 'outbox_cdc_sort_held', 'text, uuid, regclass, bigint'),
     ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
-    ('function', 'outbox_cdc_states', 'text, regclass, bigint[], uuid[]'),
     ('function', 'outbox_cdc_tidy', 'text, integer'),
     ('function', 'outbox_cdc_undecodable', 'text'),
-    ('function', 'outbox_cdc_waiting', 'text, regclass, bigint, bigint, bigint[], integer'),
-    ('function', 'outbox_cdc_wal_end', ''),
-    ('function', 'outbox_cdc_writers', 'text, regclass'),
     ('function', 'outbox_check_adoptions', ''),
     ('function', 'outbox_check_arguments', 'text, integer, regclass'),
-    ('function', 'outbox_check_doubt', 'text, regclass'),
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
     ('function', 'outbox_check_one_table', 'outbox_adoptions'),
@@ -7883,17 +7079,16 @@ AS $function$
     ('function', 'outbox_count_unsent', 'outbox_adoptions'),
     ('function', 'outbox_create', 'text, text, text, text, integer'),
     ('function', 'outbox_create_aliases', 'outbox_adoptions'),
+    ('function', 'outbox_create_keep_triggers', 'regclass'),
     ('function', 'outbox_create_overload', 'regclass, text, text, text, text, text, text'),
     ('function', 'outbox_create_partitioned', 'text, text, integer, text, text, integer'),
     ('function', 'outbox_create_partitions', 'regclass, integer, date'),
     ('function', 'outbox_create_polling', 'regclass'),
-    ('function', 'outbox_create_removal_triggers', 'regclass'),
     ('function', 'outbox_create_replay_trigger', 'regclass'),
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
     ('function', 'outbox_create_writer', 'outbox_registry, text, boolean, regtype, text, text, text'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
-    ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
     ('function', 'outbox_discard_pending', 'regclass, uuid[], bigint[], boolean'),
     ('table', 'outbox_discarded', 'outbox_table, id'),
@@ -7919,12 +7114,11 @@ AS $function$
     ('function', 'outbox_give_up_slots', 'regclass'),
     ('function', 'outbox_grants', 'regclass'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, stored_lsn, row_position, is_first'),
+    ('table', 'outbox_held', 'slot_name, outbox_table, event_id, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, row_position'),
     ('function', 'outbox_held_basis', ''),
     ('function', 'outbox_held_condition', 'regclass'),
-    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, table_of'),
     ('function', 'outbox_held_problem', 'regclass'),
-    ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, operator_changes, sorted_places'),
+    ('table', 'outbox_held_slots', 'slot_name, is_served, operator_changes, added'),
     ('function', 'outbox_highest_position', 'regclass'),
     ('function', 'outbox_installed_objects', ''),
     ('function', 'outbox_installed_version', ''),
@@ -7935,10 +7129,11 @@ AS $function$
     ('function', 'outbox_is_published', 'regclass, text'),
     ('function', 'outbox_is_replaying', 'regclass, bigint'),
     ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
+    ('function', 'outbox_keep', ''),
     ('function', 'outbox_keep_pages', 'regclass'),
+    ('function', 'outbox_lacks_slot', 'outbox_registry'),
     ('function', 'outbox_last_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
-    ('function', 'outbox_lists_removed', 'text, regclass'),
     ('function', 'outbox_map_adoption', 'regclass, regclass, jsonb, jsonb, text[], text, text'),
     ('function', 'outbox_map_columns', 'regclass, jsonb, jsonb'),
     ('function', 'outbox_map_headers', 'regclass, text[]'),
@@ -7949,16 +7144,12 @@ AS $function$
     ('function', 'outbox_need_parked_table', 'text, regclass'),
     ('function', 'outbox_note_gap', 'text, text'),
     ('function', 'outbox_note_payloads', 'regclass, text, boolean'),
-    ('function', 'outbox_note_published_files', 'text'),
-    ('function', 'outbox_note_removed', ''),
     ('function', 'outbox_note_spill_check', 'text'),
     ('function', 'outbox_note_topics', 'regclass, text, text[]'),
     ('function', 'outbox_note_unmarked', ''),
     ('function', 'outbox_notify', 'boolean, regclass'),
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
-    ('function', 'outbox_open_writers', 'regclass'),
-    ('function', 'outbox_order_basis', 'regclass'),
     ('function', 'outbox_order_problem', 'regclass'),
     ('function', 'outbox_parked_table', 'regclass'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass'),
@@ -7972,7 +7163,6 @@ AS $function$
     ('function', 'outbox_polling_register', 'regclass, boolean'),
     ('function', 'outbox_properties', 'text'),
     ('function', 'outbox_prune_unmoved', 'regclass'),
-    ('function', 'outbox_publication_entry', 'regclass, text'),
     ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
     ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
     ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
@@ -7994,8 +7184,6 @@ AS $function$
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
     ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
-    ('table', 'outbox_removed', 'outbox_table, position, id, lsn, last_position'),
-    ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
     ('function', 'outbox_replay_check_payloads', 'regclass, uuid[]'),
@@ -8014,26 +7202,26 @@ AS $function$
     ('function', 'outbox_retry_unsettled', 'regclass, integer'),
     ('function', 'outbox_role', 'text'),
     ('function', 'outbox_rules', 'regclass'),
+    ('table', 'outbox_run_rows', 'run, first_number, slot_name, outbox_table, are_held, positions, ids'),
+    ('table', 'outbox_runs', 'run, slot_name, last_number, noted_at'),
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
     ('function', 'outbox_sequence_fault', 'regclass'),
     ('function', 'outbox_served_by', 'text'),
     ('function', 'outbox_served_filter', 'text, regclass'),
     ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
     ('function', 'outbox_set_relay', 'text, regclass'),
-    ('function', 'outbox_settle_held', 'text, regclass, bigint[], uuid[]'),
+    ('function', 'outbox_settle_listed', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_settle_rows', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_shard_filter', 'integer, integer'),
     ('function', 'outbox_shard_name', 'text, integer, integer'),
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
     ('view', 'outbox_shards', 'outbox_table, relay, shards, shard, slot_name, publication_name, row_filter'),
     ('function', 'outbox_slot_check', 'regclass, text, text, text'),
-    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, dropped_lsn, dropped_at, spill_checked_at, knows_moves, obstacle, published_files, file_lost_at'),
+    ('table', 'outbox_slots', 'slot_name, undecodable_at, relay_publication, relay_cluster, is_dropped, spill_checked_at, obstacle, rowless_until, had_removals'),
     ('function', 'outbox_spill_obstacle', 'text'),
-    ('function', 'outbox_start_baselines', 'regclass'),
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, max_event_age, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, parked_events_estimated, pending_rows, table_bytes'),
     ('function', 'outbox_stored_held_until', 'text, regclass'),
     ('function', 'outbox_table_bytes', 'regclass'),
-    ('function', 'outbox_table_condition', 'text, regclass'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
@@ -8057,7 +7245,8 @@ AS $function$
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
     ('table', 'outbox_unmoved', 'outbox_table, failed_at, position, error_code'),
-    ('table', 'outbox_unsettled', 'outbox_table, position, id, transaction_id, reason, acknowledged_at, retries'),
+    ('table', 'outbox_unsettled', 'outbox_table, position, id, reason, acknowledged_at, retries'),
+    ('function', 'outbox_use_slots', 'regclass'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_waiting_basis', 'regclass'),
     ('function', 'outbox_waiting_condition', 'regclass'),
@@ -8093,7 +7282,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 45 -- of Outbox Connect
+  SELECT 46 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -8321,7 +7510,7 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  effect CONSTANT text := format('Events of %s can arrive out of order when a relay reads them from the table', outbox);
+  effect CONSTANT text := format('Events of %s can arrive out of order', outbox);
   sequence CONSTANT text := pg_get_serial_sequence(outbox::text, 'position');
   unmoved outbox_home.outbox_unmoved;
 BEGIN
@@ -8329,7 +7518,7 @@ BEGIN
   SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
   IF code = 'sequence_cached' THEN
     message := format(
-      '%s, because sequence %2$s does not hand out its values in order. A polling relay sends nothing meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+      '%s, because sequence %2$s does not hand out its values in order. The relay sends none of them meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
   ELSIF code = 'sequence_restarted' THEN
     message := format(
       '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',
@@ -8475,8 +7664,7 @@ BEGIN
     must_move := FOUND;
   END IF;
 
-  -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
-  IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
+  IF must_move THEN
     IF own_last = NEW.position THEN
       OPEN own_rows FOR
         SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
@@ -8487,9 +7675,12 @@ BEGIN
         WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}}
         ORDER BY coalesce(first_position, position);
     END IF;
-    LOOP
-      FETCH own_rows INTO own;
-      EXIT WHEN NOT FOUND;
+    FETCH own_rows INTO own;
+    IF NOT FOUND THEN
+      CLOSE own_rows;
+      RETURN NULL; -- The row was deleted. If outbox_keep has put it back, the new row fires too.
+    END IF;
+    WHILE FOUND LOOP
       UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
       WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}} RETURNING ctid INTO new_place;
       -- A user's trigger can skip the update, or take it for a sign of delivery and remove or clear the event.
@@ -8497,6 +7688,7 @@ BEGIN
       IF NOT FOUND THEN
         RAISE triggered_action_exception;
       END IF;
+      FETCH own_rows INTO own;
     END LOOP;
     CLOSE own_rows;
     -- A deferred update trigger has to run now, because its error would later fail the commit.
@@ -8527,11 +7719,7 @@ $template$::text, jsonb_build_object(
     'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
     'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
     'event', 'ROW(id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)'::text,
-    'known_slots', $name$outbox_home.outbox_slots$name$::text,
     'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
-    'slots', quote_literal(ARRAY(
-      SELECT outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) FROM generate_series(0, entry.shards - 1) AS shard
-      WHERE entry.relay <> 'polling')),
     -- A savepoint's ID is later than its transaction's, and the difference of their ages gives it in 64 bits.
     'is_own', $sql$CASE
         WHEN age(xmin) >= (SELECT age(pg_current_xact_id()::xid)) THEN xmin = (SELECT pg_current_xact_id()::xid)
@@ -8668,6 +7856,7 @@ BEGIN
     EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
     made := made + 1;
   END LOOP;
+  PERFORM outbox_home.outbox_create_keep_triggers(outbox) WHERE made > 0 AND outbox_home.outbox_entry(outbox) IS NOT NULL;
   RETURN made;
 END
 $function$;
@@ -8967,174 +8156,122 @@ COMMENT ON FUNCTION outbox_partitions(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the baseline of each outbox that a slot serves, and stores a new one where the stored one no longer applies. The
--- comment of the table outbox_baselines explains the values. A caller that does not stream the slot, or that has found a
--- row which the slot has missed, passes false for trusts_slot. All baselines then become NULL.
---
--- The result is one row of NULLs if the connector's publication is not the registered one, or if an adoption has yet to
--- read the slot. The relay then reads no table and repairs no slot, also in other installations.
---
--- The function takes an advisory lock that lasts until the caller disconnects, so that only one relay reads the tables.
-CREATE FUNCTION outbox_cdc_baselines(slot text, publication text, trusts_slot boolean)
-RETURNS TABLE (schema_name text, table_name text, last_from_table bigint)
+-- Makes all earlier commits durable, through a write whose own commit is flushed. The CDC relay calls it before it sends rows
+-- that only the table has shown, because their writers may have committed asynchronously.
+CREATE FUNCTION outbox_cdc_flush(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
-DECLARE
-  served record;
 BEGIN
-  IF EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS own WHERE own.publication <> outbox_cdc_baselines.publication)
-     OR NOT trusts_slot AND outbox_home.outbox_takeover_problem(slot, publication) IS NOT NULL THEN
-    RETURN NEXT;
-    RETURN;
+  IF outbox_home.outbox_wal_end() > pg_current_wal_flush_lsn() THEN
+    INSERT INTO outbox_home.outbox_slots (slot_name) VALUES (slot) ON CONFLICT (slot_name) DO UPDATE SET slot_name = slot;
   END IF;
-  FOR served IN SELECT * FROM outbox_home.outbox_served_by(slot) LOOP
-    IF NOT pg_try_advisory_lock(hashtextextended('org.outboxconnect.cdc.' || slot, 0)) THEN
-      RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another task reads the outboxes of slot "%s".', slot);
-    END IF;
-    PERFORM outbox_home.outbox_renew_baseline(slot, publication, served.outbox, served.row_filter, trusts_slot);
-    PERFORM outbox_home.outbox_check_doubt(slot, served.outbox);
-    RETURN QUERY
-    SELECT served.schema_name::text, served.table_name::text, baseline FROM outbox_home.outbox_baselines
-    WHERE slot_name = slot AND outbox_table = served.outbox;
-  END LOOP;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_baselines(text, text, boolean) IS
-  'Private: makes the caller the only reader of a slot''s outboxes, and returns their baselines.';
-
--- Stores a new baseline for an outbox, unless the stored one still applies.
---
--- The order of the steps matters. The function first reads the publication's entry and the slot's position, then checks
--- that both work, and only then reads the highest position. Every later row is therefore written while the slot carries it.
--- If the slot or the publication changes in between, the stored values are outdated, and the next call replaces them.
---
--- An open transaction can have written a row that the slot lacks, and can still move it beyond the highest position. The
--- table then supplies all rows, until the connector has seen those transactions end.
---
--- A baseline is replaced because the slot may have missed changes. That loses an event only if its row did not stay, so
--- the function records a possible gap if a role can delete the rows that it inserts.
-CREATE FUNCTION outbox_renew_baseline(slot text, publication text, outbox regclass, filter text, trusts_slot boolean) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
-  published_by CONSTANT text := outbox_home.outbox_publication_entry(outbox, publication);
-  confirmed CONSTANT pg_lsn := (
-    SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database());
-  is_usable CONSTANT boolean :=
-    trusts_slot AND confirmed IS NOT NULL AND outbox_home.outbox_slot_check(outbox, slot, publication, filter) IS NULL;
-  stored outbox_home.outbox_baselines;
-  has_open_writers boolean;
-  highest bigint;
-BEGIN
-  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  IF FOUND AND (CASE WHEN is_usable
-    THEN stored.baseline IS NOT NULL AND stored.confirmed_lsn >= confirmed
-         AND (stored.system_identifier, stored.publication_entry) = (this_system, published_by)
-    ELSE stored.baseline IS NULL END)
-  THEN
-    RETURN;
-  END IF;
-  IF stored.baseline IS NOT NULL THEN
-    UPDATE outbox_home.outbox_registry
-    SET possible_gap_at = clock_timestamp(), possible_gap = format(
-      'slot "%s" may have missed changes, which loses the events that were written with INSERT and DELETE, as these roles can: %s', slot, writers)
-    FROM outbox_home.outbox_direct_writers(outbox) AS writers WHERE outbox_table = outbox AND writers IS NOT NULL;
-  END IF;
-  IF is_usable THEN
-    has_open_writers := EXISTS (SELECT FROM outbox_home.outbox_open_writers(outbox));
-    highest := outbox_home.outbox_highest_position(outbox);
-    IF has_open_writers AND EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND knows_moves) THEN
-      highest := 9223372036854775807;
-    END IF;
-  END IF;
-  DELETE FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  INSERT INTO outbox_home.outbox_baselines (slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, order_basis)
-  VALUES (slot, outbox, highest, this_system, published_by, confirmed, outbox_home.outbox_order_basis(outbox));
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) IS 'Private: part of outbox_cdc_baselines.';
+COMMENT ON FUNCTION outbox_cdc_flush(text) IS 'Private: flushes the WAL, unless it is flushed.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns those of an outbox's next pending rows that the relay of a slot must not read from the table. Such a row belongs to
--- another shard, is held or acknowledged, or comes through the slot. The range and the limit are those of outbox_cdc_waiting.
+-- Lists the registered outboxes that concern the connector of a slot and a publication. It "serves" those whose rows it reads.
+-- Any other one is in the publication although it belongs to another relay, so only the slot could supply its events.
 --
--- The relay calls this function in the statement that reads the rows. It is STABLE, so it has that statement's snapshot. In
--- the usual case, no row can be excluded, and it reads none.
-CREATE FUNCTION outbox_cdc_excluded(slot text, outbox regclass, after_position bigint, until_position bigint, max_rows integer)
-RETURNS TABLE (row_position bigint, row_id uuid)
-LANGUAGE plpgsql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-SET jit = off
-AS $function$
-DECLARE
-  of_shard CONSTANT text := outbox_home.outbox_served_filter(slot, outbox);
-  from_table CONSTANT text := outbox_home.outbox_table_condition(slot, outbox);
-BEGIN
-  IF of_shard = 'true' AND from_table = 'true' AND pg_relation_size($name$outbox_home.outbox_held$name$) = 0
-     AND NOT EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox) THEN
-    RETURN;
-  END IF;
-  RETURN QUERY EXECUTE format(
-    $query$SELECT position, id FROM (
-       SELECT position, first_position, id, aggregate_id, created_at, published_at, xmin FROM %s
-       WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position FETCH FIRST ($3) ROWS WITH TIES) AS event
-     WHERE NOT (%s AND %s AND %s)$query$,
-    outbox, of_shard, from_table, outbox_home.outbox_waiting_condition(outbox))
-  USING after_position, until_position, max_rows;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_excluded(text, regclass, bigint, bigint, integer) IS
-  'Private: the next pending rows of an outbox that the relay of a slot must not read from the table.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
--- are parallel, but "transaction_ids" is empty if no row has come through the slot. The function does nothing unless the
--- slot is the registered one.
---
--- The slot can deliver a transaction before other sessions see it, for example while its commit waits for a synchronous
--- standby. Its rows cannot be found yet, so they are recorded in outbox_unsettled, together with the transaction's ID. The
--- slot delivers only the lower 32 bits of that ID. The snapshot is taken before the rows are looked up, so a transaction
--- that is visible in it is also visible to the lookup.
-CREATE FUNCTION outbox_cdc_settle(slot text, table_name text, positions bigint[], ids uuid[], transaction_ids bigint[]) RETURNS void
+-- An outbox without a relay is left out if outbox_cdc_register is about to give it to the slot, or if the publication has all
+-- tables. Nothing is served while the publication is not the registered one, or while an adoption has yet to read the slot.
+CREATE FUNCTION outbox_cdc_outboxes(slot text, publication text)
+RETURNS TABLE (outbox oid, schema_name name, table_name name, is_served boolean, row_filter text, needs_conversion boolean)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-SET jit = off
 AS $function$
-DECLARE
-  snapshot CONSTANT pg_snapshot := pg_current_snapshot();
-  invisible CONSTANT bigint[] := ARRAY(
-    SELECT given FROM (SELECT DISTINCT unnest(array_remove(transaction_ids, 0::bigint))) AS streamed (given)
-    WHERE (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
-       OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running));
-  outbox regclass;
 BEGIN
-  FOR outbox IN
-    SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served
-    WHERE served.schema_name || '.' || served.table_name = outbox_cdc_settle.table_name
-  LOOP
-    IF cardinality(invisible) > 0 THEN
-      INSERT INTO outbox_home.outbox_unsettled (outbox_table, position, id, transaction_id, reason)
-      SELECT outbox, given.*, 'their transaction has not finished its commit'
-      FROM unnest(positions, ids, transaction_ids) AS given (position, id, transaction_id) WHERE given.transaction_id = ANY (invisible)
-      ON CONFLICT DO NOTHING;
-    END IF;
+  IF EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS own WHERE own.publication <> outbox_cdc_outboxes.publication)
+     OR outbox_home.outbox_takeover_problem(slot, publication) IS NOT NULL THEN
+    RETURN;
+  END IF;
+  RETURN QUERY
+  SELECT class.oid, nspname, relname, served.outbox IS NOT NULL, coalesce(served.row_filter, 'true'),
+         EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND rowless_until IS NOT NULL)
+  FROM outbox_home.outbox_registry AS entry
+  JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+  LEFT JOIN outbox_home.outbox_served_by(slot) AS served ON served.outbox = outbox_table
+  WHERE served.outbox IS NOT NULL OR outbox_home.outbox_is_published(outbox_table, outbox_cdc_outboxes.publication) AND NOT (
+    entry.relay = 'unknown' AND (
+      EXISTS (SELECT FROM pg_publication WHERE pubname = outbox_cdc_outboxes.publication::name AND puballtables)
+      OR outbox_home.outbox_lacks_slot(entry)))
+  ORDER BY class.oid;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_outboxes(text, text) IS 'Private: the outboxes that OutboxCdcSource reads, and the others in its publication.';
+
+-- Returns whether an outbox was never given a slot. It then has no relay, and its slot name is still the default, although no
+-- such slot exists or is known.
+CREATE FUNCTION outbox_lacks_slot(entry outbox_registry) RETURNS boolean
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT entry.relay = 'unknown' AND entry.slot_name = 'outbox' AND entry.shards = 1 AND outbox_home.outbox_is_owned(entry.outbox_table)
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = 'outbox')
+     AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = 'outbox' AND database = current_database())
+$function$;
+
+COMMENT ON FUNCTION outbox_lacks_slot(outbox_registry) IS 'Private: whether an outbox takes the first slot that reads it.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the state of the sequence of each given outbox. last_drawn is NULL until it has handed out a position. "basis" changes
+-- when the sequence is altered or restarted, and is_ordered says whether later rows get later positions.
+--
+-- The CDC relay calls it with each pass, so its plan is kept.
+CREATE FUNCTION outbox_cdc_sequences(outboxes oid[]) RETURNS TABLE (outbox oid, last_drawn bigint, basis oid, is_ordered boolean)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan
+AS $function$
+BEGIN
+  RETURN QUERY
+  SELECT given, pg_sequence_last_value(seqrelid), pg_relation_filenode(seqrelid), seqcache = 1 AND seqincrement > 0
+  FROM unnest(outboxes) AS given, LATERAL (
+    SELECT pg_sequence.* FROM pg_attribute
+    JOIN pg_depend ON (refclassid, refobjid, refobjsubid, classid) = ('pg_class'::regclass, attrelid, attnum, 'pg_class'::regclass)
+    JOIN pg_sequence ON seqrelid = objid
+    WHERE attrelid = given AND attname = 'position' LIMIT 1) AS found;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_sequences(oid[]) IS 'Private: the state of the sequences that give the rows of outboxes their positions.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles the rows whose events Kafka has acknowledged, except those that are held. "positions" and "ids" are parallel arrays.
+-- The function does nothing unless the slot serves the outbox.
+CREATE FUNCTION outbox_cdc_settle_rows(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS served WHERE served.outbox = outbox_cdc_settle_rows.outbox) THEN
     PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids);
-  END LOOP;
+  END IF;
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_settle(text, text, bigint[], uuid[], bigint[]) IS
-  'Private: deletes or marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
+COMMENT ON FUNCTION outbox_cdc_settle_rows(text, regclass, bigint[], uuid[]) IS
+  'Private: deletes or marks the rows whose events Kafka has acknowledged.';
+
+-- Removes events from outbox_held and settles their rows, because Kafka has acknowledged them or an operator has discarded them.
+--
+-- Settling a row runs the triggers of its table with the privileges of the calling function's owner. The rows are therefore
+-- settled only if the table is an outbox of that owner.
+CREATE FUNCTION outbox_settle_listed(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+  DELETE FROM outbox_home.outbox_held
+  WHERE event_id = ANY (ids) AND (outbox_table = outbox AND (row_position, event_id) IN (SELECT * FROM unnest(positions, ids))) IS TRUE;
+  SELECT outbox_home.outbox_settle_rows(outbox, positions, ids) WHERE cardinality(ids) > 0 AND outbox_home.outbox_is_owned(outbox);
+$function$;
+
+COMMENT ON FUNCTION outbox_settle_listed(regclass, bigint[], uuid[]) IS 'Private: settles the rows of held events that were delivered or discarded.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9157,52 +8294,6 @@ COMMENT ON FUNCTION outbox_cdc_slot_fault(text, text) IS 'Private: why OutboxCdc
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the state of each given row, in the order of the two parallel arrays. A row that the relay still has to send is
--- "in_table" or "in_slot", depending on which of the two supplies it. A row that the slot supplies is "held_from_slot"
--- while its event is held. A row in outbox_removed is "removed", and so is a missing row that an entry for unknown
--- rows covers. Any other row is "done" if it is published, held or acknowledged, and "gone" if the table does not have it.
-CREATE FUNCTION outbox_cdc_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET jit = off
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_served_filter(slot, outbox);
-  RETURN QUERY EXECUTE format(
-    $query$SELECT coalesce((
-       SELECT CASE WHEN %1$s THEN (CASE WHEN %2$s THEN 'in_table' ELSE 'in_slot' END) WHEN NOT %2$s AND %3$s THEN 'held_from_slot'
-                   WHEN event.published_at IS NOT NULL AND %5$s THEN 'removed' ELSE 'done' END
-       FROM %4$s AS event
-       WHERE event.id = given.id AND (given.position IN (event.position, event.first_position)) IS TRUE LIMIT 1),
-       CASE WHEN %5$s OR given.position <= (
-         SELECT max(last_position) FROM %6$s WHERE outbox_table = $3 AND position = -9223372036854775808
-           AND lsn >= (SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = $4)) THEN 'removed' ELSE 'gone' END)
-     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
-    outbox_home.outbox_waiting_condition(outbox), outbox_home.outbox_table_condition(slot, outbox), outbox_home.outbox_held_condition(outbox), outbox,
-    format('EXISTS (SELECT FROM %s AS listed WHERE (listed.outbox_table, listed.position, listed.id) = ($3, given.position, given.id) OFFSET 0)',
-           $name$outbox_home.outbox_removed$name$),
-    $name$outbox_home.outbox_removed$name$)
-  USING positions, ids, outbox, slot;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_states(text, regclass, bigint[], uuid[]) IS
-  'Private: whether each of the given rows still waits for the CDC relay.';
-
--- Lets a connector of 0.9.0 keep delivering between the migration and the replacement of its plugin.
-CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT CASE WHEN state IN ('in_table', 'in_slot') THEN 'waiting' WHEN state IN ('gone', 'removed') THEN 'gone' ELSE 'done' END
-  FROM outbox_home.outbox_cdc_states(slot, outbox, positions, ids) AS state
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_row_states(text, regclass, bigint[], uuid[]) IS 'Private: outbox_cdc_states for a connector of 0.9.0.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Tries again to settle up to max_rows rows of each outbox that are listed in outbox_unsettled, and returns whether another
 -- call should follow at once.
 CREATE FUNCTION outbox_cdc_tidy(slot text, max_rows integer) RETURNS boolean
@@ -9217,8 +8308,7 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_tidy(text, integer) IS 'Private: retries the rows that could not be settled.';
 
 -- Tries again to settle the rows in outbox_unsettled that have had the fewest retries, and returns whether it has settled
--- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone. A transaction
--- holds the lock on its own ID until it is visible, so the function leaves the rows of such a transaction.
+-- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone.
 CREATE FUNCTION outbox_retry_unsettled(outbox regclass, max_rows integer) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9226,9 +8316,7 @@ SET enable_seqscan = off
 SET jit = off
 AS $function$
 DECLARE
-  running CONSTANT bigint[] := ARRAY(SELECT transactionid::text::bigint FROM pg_locks WHERE locktype = 'transactionid');
-  fewest CONSTANT integer := (
-    SELECT min(retries) FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox AND (transaction_id = ANY (running)) IS NOT TRUE);
+  fewest CONSTANT integer := (SELECT min(retries) FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox);
   positions bigint[];
   ids uuid[];
   has_settled boolean;
@@ -9236,7 +8324,7 @@ BEGIN
   SELECT array_agg(position), array_agg(id) INTO positions, ids
   FROM (
     SELECT * FROM outbox_home.outbox_unsettled
-    WHERE outbox_table = outbox AND retries = fewest AND (transaction_id = ANY (running)) IS NOT TRUE
+    WHERE outbox_table = outbox AND retries = fewest
     ORDER BY position LIMIT greatest(1, max_rows >> least(fewest, 30))) AS oldest;
   DELETE FROM outbox_home.outbox_unsettled
   WHERE outbox_table = outbox AND position = ANY (positions) AND ((position, id) IN (
@@ -9249,101 +8337,6 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_retry_unsettled(regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
--- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
--- positions in "skipped", whose events the relay has already read.
---
--- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
--- scanned_until is the position up to which the result is complete. first_positions has the position with which the slot
--- names each row, and "aggregates" has the first 100 characters of each row's aggregate ID.
-CREATE FUNCTION outbox_cdc_waiting(
-  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
-  OUT positions bigint[], OUT first_positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-SET jit = off
-AS $function$
-DECLARE
-  is_wanted CONSTANT text := outbox_home.outbox_served_filter(slot, outbox) || ' AND ' || outbox_home.outbox_waiting_condition(outbox);
-BEGIN
-  -- Two rows can share a position after the sequence was reset, so a page must not end between them.
-  EXECUTE format(
-    $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(first) FILTER (WHERE is_waiting), '{}'),
-       coalesce(array_agg(id) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(aggregate) FILTER (WHERE is_waiting), '{}'),
-       CASE WHEN count(*) >= $4 THEN max(position) ELSE $2 END
-     FROM (
-       SELECT position, coalesce(first_position, position) AS first, id, left(aggregate_id, 100) AS aggregate,
-              position NOT IN (SELECT unnest($3)) AND %2$s AS is_waiting
-       FROM (
-         SELECT position, first_position, id, aggregate_id, published_at FROM %1$s
-         WHERE published_at IS NULL AND position > $1 AND position <= $2
-         ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
-       OFFSET 0) AS examined$query$,
-    outbox, is_wanted)
-  INTO positions, first_positions, ids, aggregates, scanned_until USING after_position, until_position, skipped, max_rows;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_waiting(text, regclass, bigint, bigint, bigint[], integer) IS
-  'Private: the next rows of an outbox that wait for the relay of a slot.';
-
--- Lets a connector of 0.9.0 keep delivering between the migration and the replacement of its plugin.
-CREATE FUNCTION outbox_cdc_pending(
-  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
-  OUT positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT positions, ids, aggregates, scanned_until FROM outbox_home.outbox_cdc_waiting(slot, outbox, after_position, until_position, skipped, max_rows)
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_pending(text, regclass, bigint, bigint, bigint[], integer) IS
-  'Private: outbox_cdc_waiting for a connector of 0.9.0.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns the last position that an outbox has handed out, and the transactions that can still commit a row up to that
--- position. The three arrays are parallel. A transaction locks the table before its row gets a position, so the position
--- is read first.
-CREATE FUNCTION outbox_cdc_writers(
-  slot text, outbox regclass, OUT last_position bigint, OUT writers text[], OUT transaction_ids bigint[], OUT are_prepared boolean[])
-LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  PERFORM outbox_home.outbox_served_filter(slot, outbox);
-  last_position := outbox_home.outbox_last_position(outbox);
-  SELECT coalesce(array_agg(writer), '{}'), coalesce(array_agg(transaction_id), '{}'), coalesce(array_agg(is_prepared), '{}')
-  INTO writers, transaction_ids, are_prepared FROM outbox_home.outbox_open_writers(outbox);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_writers(text, regclass) IS
-  'Private: the last position of an outbox, and the open transactions that write to it.';
-
--- Lists the other transactions that hold the lock which an insert into the outbox takes. A transaction keeps that lock until
--- its commit is visible. transaction_id is the ID of the top-level transaction, which is older than the IDs of its
--- savepoints, or 0 if the transaction has none yet. No process holds the locks of a prepared transaction.
-CREATE FUNCTION outbox_open_writers(outbox regclass) RETURNS TABLE (writer text, transaction_id bigint, is_prepared boolean)
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT virtualtransaction || CASE WHEN pid IS NULL THEN ' prepared' ELSE '' END,
-         coalesce((array_agg(transactionid::text::bigint ORDER BY age(transactionid) DESC)
-                   FILTER (WHERE locktype = 'transactionid' AND mode = 'ExclusiveLock'))[1], 0),
-         pid IS NULL
-  FROM pg_locks WHERE granted AND pid IS DISTINCT FROM pg_backend_pid()
-  GROUP BY virtualtransaction, pid
-  HAVING bool_or(locktype = 'relation' AND relation = outbox AND mode = 'RowExclusiveLock'
-                 AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
-$function$;
-
-COMMENT ON FUNCTION outbox_open_writers(regclass) IS 'Private: the open transactions that write to an outbox.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9379,49 +8372,131 @@ COMMENT ON FUNCTION outbox_complete_publication(regclass) IS 'Private: part of a
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the names of the login roles that may insert and delete an outbox's rows directly, or NULL if there are none.
--- Such a role can write an event that exists only in the WAL, and that is lost together with the slot.
---
--- A login role counts as having the privileges of every role of which it is a member. This applies even without
--- inheritance, because the login role can use SET ROLE. The exception is a membership that allows neither inheritance nor
--- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership.
---
--- Administrators are not listed. These are the superusers and the roles with CREATEROLE, which managed services give out
--- instead of a superuser.
-CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  WITH RECURSIVE acting (login, role) AS (
-    SELECT oid, oid FROM pg_roles WHERE rolcanlogin AND NOT rolsuper AND NOT rolcreaterole
-    UNION
-    SELECT login, roleid FROM acting JOIN pg_auth_members AS membership ON member = role
-    WHERE NOT to_jsonb(membership) @> '{"inherit_option": false, "set_option": false}'),
-  writers (name) AS (
-    SELECT login::regrole::text FROM acting JOIN pg_roles ON pg_roles.oid = role WHERE NOT rolsuper
-    GROUP BY login HAVING bool_or(has_any_column_privilege(role, outbox, 'INSERT')) AND bool_or(has_table_privilege(role, outbox, 'DELETE')))
-  SELECT string_agg(name, ', ' ORDER BY name) FROM writers
-$function$;
-
-COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
-  'Private: the roles that can write events whose rows do not stay. NULL if there is none.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns an SQL condition that is true if the event of a row is held for a registered slot. The row must have the alias
+-- Returns an SQL condition that is true if the event of a row is held. The row must have the alias
 -- "event". The condition lets the planner use only the index of the event IDs.
 CREATE FUNCTION outbox_held_condition(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT format(
-    'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id
-       AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[])
-            AND held.row_position IN (event.position, event.first_position)) IS TRUE OFFSET 0)',
-    $name$outbox_home.outbox_held$name$, outbox::oid, ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox))
+    'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id AND (held.outbox_table::oid = %s::oid AND held.row_position = event.position) IS TRUE OFFSET 0)',
+    $name$outbox_home.outbox_held$name$, outbox::oid)
 $function$;
 
 COMMENT ON FUNCTION outbox_held_condition(regclass) IS 'Private: an SQL condition for the rows whose events are held.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Keeps an event's row until the CDC relay has delivered it. The triggers of outbox_create_keep_triggers call it.
+--
+-- A transaction may delete a row that it has written itself, as users of Debezium do. The row then comes back in its place, as
+-- a transient one. Skipping the delete instead would make Hibernate fail. Any other removal of a pending row is refused.
+--
+-- Nothing is kept for an outbox that has neither the CDC relay nor a slot, as in a test database, or on a subscriber.
+CREATE FUNCTION outbox_keep() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
+AS $function$
+DECLARE
+  outbox CONSTANT regclass := coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass);
+  remedy CONSTANT text := 'Let the relay deliver it, or give it up with outboxctl parked discard ID (docs/operations/undeliverable-events.md).';
+  has_row boolean;
+  own_age integer;
+  is_own boolean;
+  columns text;
+BEGIN
+  IF NOT EXISTS (
+    SELECT FROM outbox_home.outbox_registry AS entry
+    WHERE outbox_table = outbox AND (relay IN ('cdc', 'switching') OR relay = 'unknown' AND EXISTS (
+      SELECT FROM outbox_home.outbox_shards AS shard JOIN pg_get_replication_slots() AS s ON s.slot_name = shard.slot_name
+      WHERE shard.outbox_table = entry.outbox_table AND datoid = (SELECT oid FROM pg_database WHERE datname = current_database()))))
+     OR current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid())
+  THEN
+    RETURN NULL;
+  ELSIF NOT outbox_home.outbox_is_owned(outbox) THEN
+    RAISE object_not_in_prerequisite_state USING
+      MESSAGE = format('The pending events of %s cannot be kept, because it does not belong to %I. Nothing was removed.', outbox, current_user),
+      HINT = 'Run admin/1_roles.sql for it.';
+  END IF;
+
+  IF TG_OP = 'TRUNCATE' THEN
+    EXECUTE format('SELECT EXISTS (SELECT FROM ONLY %s WHERE published_at IS NULL)', TG_RELID::regclass) INTO has_row;
+    IF has_row THEN
+      RAISE object_in_use USING MESSAGE = format('Cannot truncate %s, because it has an event that Kafka may lack.', TG_RELID::regclass), HINT = remedy;
+    ELSIF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND pg_relation_size(TG_RELID) > 0 THEN
+      RAISE object_in_use USING
+        MESSAGE = format('Cannot truncate %s, because the snapshot of this transaction can hide pending events.', TG_RELID::regclass),
+        HINT = 'Use the isolation level READ COMMITTED.';
+    END IF;
+    RETURN NULL;
+  END IF;
+
+  IF TG_RELID <> outbox THEN -- An update that moves a row to another partition fires this trigger too.
+    EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE id = $1 AND (position = $2) IS TRUE)', outbox) INTO has_row USING OLD.id, OLD.position;
+    IF has_row THEN
+      RETURN NULL;
+    END IF;
+  END IF;
+
+  -- A savepoint's ID is later than its transaction's, and the difference of their ages gives it in 64 bits.
+  own_age := age(pg_current_xact_id()::xid);
+  is_own := OLD.xmin = pg_current_xact_id()::xid;
+  IF age(OLD.xmin) < own_age THEN
+    is_own := pg_xact_status((pg_current_xact_id()::text::bigint + own_age - age(OLD.xmin))::text::xid8) = 'in progress';
+  END IF;
+  IF NOT is_own THEN
+    RAISE object_in_use USING MESSAGE = format('Cannot delete event %s from %s, because Kafka may lack it.', OLD.id, outbox), HINT = remedy;
+  ELSIF pg_trigger_depth() > 1 AND OLD.first_position = OLD.position THEN
+    RAISE triggered_action_exception USING
+      MESSAGE = format('A trigger deletes event %s from %s again, after its row was put back.', OLD.id, outbox),
+      HINT = 'Remove the DELETE from that trigger. The relay deletes the row when Kafka has the event.';
+  END IF;
+
+  OLD.transient := true;
+  OLD.first_position := coalesce(OLD.first_position, OLD.position);
+  SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
+  WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '';
+  EXECUTE format('INSERT INTO %1$s (%2$s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM (SELECT ($1).*) AS deleted', outbox, columns) USING OLD;
+  RETURN NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_keep() IS 'Private: keeps the rows whose events the CDC relay has yet to deliver.';
+
+-- Creates the triggers that call outbox_keep, unless they exist, and makes them fire in every session. Partitions inherit only
+-- the row trigger. The setting outbox.marking is on while our own code removes rows. The function locks the table as
+-- outbox_create_replay_trigger does.
+CREATE FUNCTION outbox_create_keep_triggers(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  is_foreign CONSTANT text := $sql$current_setting('outbox.marking', true) IS DISTINCT FROM 'on'$sql$;
+  lacking record;
+BEGIN
+  FOR lacking IN
+    SELECT wanted.*, tgenabled FROM (
+      SELECT outbox, 'outbox_keep', 'AFTER DELETE', format('ROW WHEN (OLD.published_at IS NULL AND %s)', is_foreign)
+      UNION
+      SELECT part, 'outbox_keep_all', 'BEFORE TRUNCATE', format('STATEMENT WHEN (%s)', is_foreign)
+      FROM (SELECT outbox UNION SELECT relid FROM pg_partition_tree(outbox)) AS parts (part) JOIN pg_class ON pg_class.oid = part
+      WHERE relkind = 'r' AND pg_has_role(relowner, 'USAGE')
+    ) AS wanted (part, name, event, scope)
+    LEFT JOIN pg_trigger ON tgrelid = part AND tgname = name WHERE tgenabled IS DISTINCT FROM 'A' ORDER BY name, part
+  LOOP
+    EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', lacking.part);
+    SET LOCAL lock_timeout = '200ms';
+    IF lacking.tgenabled IS NULL THEN
+      EXECUTE format('CREATE TRIGGER %I %s ON %s FOR EACH %s EXECUTE FUNCTION %s()',
+        lacking.name, lacking.event, lacking.part, lacking.scope, $name$outbox_home.outbox_keep$name$);
+    END IF;
+    EXECUTE format('ALTER TABLE %s ENABLE ALWAYS TRIGGER %I', lacking.part, lacking.name);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_keep_triggers(regclass) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9430,7 +8505,7 @@ EXECUTE pg_catalog.replace($source$
 -- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
 -- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
 --
--- The relay calls this function several times for each page. PL/pgSQL keeps the plan, which costs more than the query.
+-- The relay calls this function for each batch. PL/pgSQL keeps the plan, which costs more than the query.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE plpgsql STABLE
@@ -9470,32 +8545,9 @@ COMMENT ON FUNCTION outbox_served_filter(text, regclass) IS 'Private: the row fi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Settles the rows of held events that Kafka has acknowledged, or that an operator has discarded. The caller has deleted
--- the events from outbox_held. An event without a position has no row.
---
--- Settling a row runs the triggers of its table with the privileges of the calling function's owner. This function
--- therefore does nothing unless the table is a registered outbox of that owner. It also does nothing for a second slot on
--- the table, because the registered slot may not have delivered the event.
-CREATE FUNCTION outbox_settle_held(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS void
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_settle_rows(outbox, array_agg(position), array_agg(id))
-  FROM unnest(positions, ids) AS given (position, id)
-  WHERE position IS NOT NULL AND outbox_home.outbox_is_owned(outbox)
-    AND EXISTS (SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot)
-  HAVING count(*) > 0
-$function$;
-
-COMMENT ON FUNCTION outbox_settle_held(text, regclass, bigint[], uuid[]) IS
-  'Private: settles the rows of held events that were delivered or discarded.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
 -- Settles the rows of delivered events: it deletes the transient rows, and marks the others as published. "positions" and
 -- "ids" are parallel arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A
--- moved row matches its first position too, because the slot names it by that. A row that cannot be settled is
--- recorded in outbox_unsettled.
+-- row that cannot be settled is recorded in outbox_unsettled.
 CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9536,15 +8588,8 @@ DECLARE
   is_given_in_order CONSTANT text := is_candidate
     || ' AND (position = $1[width_bucket(position, $1)] AND id = $2[width_bucket(position, $1)]) IS TRUE';
   find CONSTANT text := format(
-    'SELECT array_agg(position), array_agg(id), array_agg(coalesce(first_position, position)), bool_or(transient), bool_or(transient IS NOT TRUE)
+    'SELECT array_agg(position), array_agg(id), bool_or(transient), bool_or(transient IS NOT TRUE)
      FROM %s AS event WHERE %s', outbox, is_given);
-  -- Only the rows that are not at their given positions are looked up by ID, which searches every partition.
-  follow_moves CONSTANT text := format(
-    'SELECT array_agg(coalesce(
-       (SELECT position FROM %1$s WHERE published_at IS NULL AND position = given.position AND (id = given.id) IS TRUE LIMIT 1),
-       (SELECT position FROM %1$s WHERE id = given.id AND first_position = given.position LIMIT 1), given.position) ORDER BY number)
-     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number)', outbox);
-  first_positions bigint[] := positions;
   is_free CONSTANT text := format(
     'published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %s AS event WHERE %s FOR NO KEY UPDATE SKIP LOCKED)) AND %s',
     outbox, is_given, has_key);
@@ -9571,8 +8616,7 @@ BEGIN
     NULL; -- The following statements skip locked rows, and report any other error.
   END;
   BEGIN
-    EXECUTE follow_moves INTO positions USING positions, ids;
-    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     IF positions IS NULL THEN
       RETURN;
     END IF;
@@ -9584,82 +8628,16 @@ BEGIN
       EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
     END IF;
     PERFORM set_config('outbox.marking', '', true);
-    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
     reason := format('deleting or marking them has failed with SQLSTATE %s', SQLSTATE);
   END;
-  RETURN QUERY SELECT kept.*, reason FROM unnest(first_positions, ids) AS kept;
+  RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_try_settling(regclass, bigint[], uuid[]) IS 'Private: part of outbox_settle_rows.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Puts the slots of an outbox into use, also after they were dropped for good. admin/3_slot.sql calls this function when
--- the slots exist.
---
--- It records the baselines of all outboxes of these slots, so that the events from now on come through the slots in commit
--- order, even if the connector starts later. If a connector is already the reader of a slot, that connector records them.
-CREATE FUNCTION outbox_start_baselines(outbox regclass) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  slot text;
-BEGIN
-  FOR slot IN
-    SELECT slot_name FROM outbox_home.outbox_shards AS own
-    WHERE outbox_table = outbox AND EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = own.slot_name)
-    ORDER BY shard
-  LOOP
-    UPDATE outbox_home.outbox_slots SET is_dropped = false WHERE slot_name = slot AND is_dropped;
-    CONTINUE WHEN NOT pg_try_advisory_xact_lock(hashtextextended('org.outboxconnect.cdc.' || slot, 0));
-    PERFORM outbox_home.outbox_renew_baseline(slot, served.publication, served.outbox, served.row_filter, true)
-    FROM outbox_home.outbox_served_by(slot) AS served;
-  END LOOP;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_start_baselines(regclass) IS 'Private: part of admin/3_slot.sql.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
--- Returns an SQL condition that is true if the relay of a slot reads a row from the table, and false if the slot supplies
--- it. The row must have the alias "event". The current position decides, so a row that has moved beyond the baseline comes
--- through the slot, behind the event that has overtaken it.
---
--- A sequence that caches values, or that was set back, also gives new rows positions up to the baseline. The slot carries
--- those in the right order, so the condition excludes them. It needs both the time and the transaction ID for that, because
--- a writer can supply the former, and an update changes the latter.
---
--- The function fails if a doubt about the order has begun during a bypass. The relay then connects again, and
--- outbox_check_doubt ends the bypass.
-CREATE FUNCTION outbox_table_condition(slot text, outbox regclass) RETURNS text
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, pg_temp
-SET DateStyle = 'ISO'
-AS $function$
-DECLARE
-  stored outbox_home.outbox_baselines;
-BEGIN
-  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
-  IF stored.baseline < 9223372036854775807 THEN
-    RETURN format(
-      '(event.position <= %s AND NOT (event.created_at > %L::timestamptz AND age(event.xmin) < age(%L::xid)))',
-      stored.baseline, stored.taken_at, stored.taken_by::xid);
-  ELSIF stored.trusted_until IS NULL THEN
-    RETURN 'true';
-  ELSIF stored.order_basis <> outbox_home.outbox_order_basis(outbox) OR outbox_home.outbox_last_position(outbox) < stored.trusted_until THEN
-    RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('The sequence or a trigger of %s has changed, so slot "%s" has to supply its events again.', outbox, slot);
-  END IF;
-  RETURN 'true';
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_table_condition(text, regclass) IS 'Private: an SQL condition for the rows that the CDC relay reads from the table.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9672,7 +8650,7 @@ AS $function$
   SELECT format(
     '(event.published_at IS NULL AND NOT %s AND NOT EXISTS (
        SELECT FROM %s AS sent
-       WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, coalesce(event.first_position, event.position), event.id) OFFSET 0))',
+       WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, event.position, event.id) OFFSET 0))',
     outbox_home.outbox_held_condition(outbox), $name$outbox_home.outbox_unsettled$name$, outbox::oid)
 $function$;
 
@@ -10143,7 +9121,6 @@ BEGIN
     SET slot_name = slot_name, publication_name = publication_name, shards = shards,
         relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
     WHERE entry.outbox_table = outbox;
-    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
   IF registered IS NULL THEN
@@ -10346,9 +9323,8 @@ EXECUTE pg_catalog.replace($source$
 -- The function refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
 -- OutboxCdcSource sends those events.
 --
--- The polling relay marks rows that the slot still has. A change from or to polling therefore deletes the baselines, so
--- that the connector does not send those rows again. The function also forgets the heartbeats of each slot that
--- OutboxCdcSource has left, because they would make the slot look stalled.
+-- The function also forgets the heartbeats of each slot that OutboxCdcSource has left, because they would make the slot look
+-- stalled.
 CREATE FUNCTION outbox_set_relay(relay text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10379,9 +9355,6 @@ BEGIN
       binary_payloads = entry.binary_payloads AND relay <> 'unknown'
   WHERE entry.outbox_table = outbox;
   PERFORM outbox_home.outbox_regenerate(outbox);
-  IF previous <> relay AND ARRAY[previous, relay] && '{polling, switching}' THEN
-    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
-  END IF;
   abandoned := ARRAY(
     SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
     GROUP BY shard.slot_name
@@ -10882,6 +9855,66 @@ COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records that a run has handed out the numbers up to "last". If rows are given, they have the last of those numbers.
+CREATE FUNCTION outbox_cdc_number(slot text, run_id uuid, last bigint, outbox regclass, held boolean, row_positions bigint[], row_ids uuid[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  INSERT INTO outbox_home.outbox_runs VALUES (run_id, slot, last, now()) ON CONFLICT (run) DO UPDATE SET last_number = last, noted_at = now();
+  IF cardinality(row_ids) > 0 THEN
+    INSERT INTO outbox_home.outbox_run_rows VALUES (run_id, last - cardinality(row_ids) + 1, slot, outbox, held, row_positions, row_ids);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_number(text, uuid, bigint, regclass, boolean, bigint[], uuid[]) IS
+  'Private: records the numbers of a run before Kafka gets them.';
+
+-- Forgets the rows of a run up to a number. The relay calls it when it has settled them.
+CREATE FUNCTION outbox_cdc_forget(run_id uuid, last bigint) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  DELETE FROM outbox_home.outbox_run_rows WHERE run = run_id AND first_number <= last
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_forget(uuid, bigint) IS 'Private: deletes the numbered rows that are settled.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles the rows of a run up to the last number that Kafka has committed, and forgets all other numbered rows of the slot.
+-- It returns whether the database knows that number. The relay calls it before it reads any row.
+--
+-- Another run is kept for a day after its last number, because Connect may still store one of its offsets.
+CREATE FUNCTION outbox_cdc_resume(slot text, run_id uuid, last bigint) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  FOR sent IN
+    SELECT outbox_table, are_held, positions[:taken] AS positions, ids[:taken] AS ids
+    FROM outbox_home.outbox_run_rows, least(last - first_number + 1, cardinality(ids)) AS taken
+    WHERE run = run_id AND first_number <= last AND outbox_table IN (SELECT outbox FROM outbox_home.outbox_served_by(slot))
+  LOOP
+    IF sent.are_held THEN
+      PERFORM outbox_home.outbox_settle_listed(sent.outbox_table, sent.positions, sent.ids);
+    ELSE
+      PERFORM outbox_home.outbox_settle_rows(sent.outbox_table, sent.positions, sent.ids);
+    END IF;
+  END LOOP;
+  DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot;
+  DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day';
+  RETURN EXISTS (SELECT FROM outbox_home.outbox_runs WHERE run = run_id AND last_number >= last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_resume(text, uuid, bigint) IS 'Private: settles the rows that a stored offset covers.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Stores an invalid event in the table outbox_quarantined, and returns whether it did. The CDC connector sends a record for
 -- such an event to the quarantine topic. If that record cannot hold the whole event, the connector calls this function.
 -- "table_name" is the outbox as schema.table, and "event" is a JSON object with the texts of the event's columns.
@@ -11064,8 +10097,7 @@ BEGIN
   END IF;
 
   SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
-  SELECT slot_name, known.obstacle, baseline = 9223372036854775807 AS is_bypassed INTO stalled
-  FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_baselines USING (slot_name)
+  SELECT slot_name, known.obstacle INTO stalled FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_shards USING (slot_name)
   WHERE outbox_table = outbox AND known.obstacle IS NOT NULL ORDER BY slot_name LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
@@ -11095,14 +10127,8 @@ BEGIN
   ELSIF stalled.obstacle IS NOT NULL THEN
     code := 'slot_stalled';
     message := format(
-      'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
-      outbox, stalled.slot_name, stalled.obstacle,
-      concat_ws(' ',
-        CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END,
-        (outbox_home.outbox_order_problem(outbox)).message,
-        CASE WHEN NOT stalled.is_bypassed AND outbox_home.outbox_lists_removed(stalled.slot_name, outbox) IS NOT TRUE THEN format(
-          'The table can replace the slot only if its triggers outbox_removed_by_* have been ENABLE ALWAYS since before the stall. As the table''s owner, run SELECT %s(%L).',
-          $name$outbox_home.outbox_regenerate$name$, outbox) END));
+      'Events of %s do not arrive through slot "%s", because %s. A running connector sends them from the table, and returns to the slot by itself. See docs/operations/slot-recovery.md.',
+      outbox, stalled.slot_name, stalled.obstacle);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
@@ -11500,6 +10526,83 @@ COMMENT ON FUNCTION outbox_topic_condition(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Brings the outboxes of a slot into agreement with what an earlier reader has left in it. It settles the rows of the changes
+-- up to that reader's offset, and gives a row to each later event that an earlier release has kept only in the WAL.
+--
+-- The offset names a change by its LSN, its commit time, and its number among the rows with that LSN. It covers nothing unless
+-- the slot has that change. The function runs with the connector's own privileges, because only that role may read the slot.
+CREATE FUNCTION outbox_cdc_convert(slot text, publication text, offset_lsn pg_lsn, offset_time timestamptz, offset_row bigint) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  WITH changes AS MATERIALIZED (
+    SELECT * FROM outbox_home.outbox_read_slot(slot, publication, pg_current_wal_flush_lsn(), current_user, ARRAY(
+      SELECT class.oid FROM pg_publication_tables JOIN pg_namespace AS home ON nspname = schemaname
+      JOIN pg_class AS class ON (relnamespace, relname) = (home.oid, tablename) WHERE pubname = publication::name)) WITH ORDINALITY
+    WHERE table_oid IS NOT NULL),
+  delivered (last) AS (
+    SELECT coalesce(min(ordinality) + greatest(offset_row, 1) - 1, 0) FROM changes
+    WHERE change_lsn = offset_lsn AND abs(extract(epoch FROM committed_at - offset_time)) < 0.001)
+  SELECT outbox_home.outbox_cdc_convert_events(
+    slot, table_oid::regclass, array_agg(column_texts ORDER BY ordinality), array_agg(change_lsn ORDER BY ordinality), count(*) FILTER (WHERE ordinality <= last))
+  FROM changes, delivered WHERE column_texts ?& '{id, position, aggregate_id}'
+  GROUP BY table_oid, column_texts ->> 'aggregate_type', column_texts ->> 'aggregate_id';
+  SELECT outbox_home.outbox_cdc_converted(slot, true);
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_convert(text, text, pg_lsn, timestamptz, bigint) IS 'Private: takes over a slot from an earlier reader.';
+
+-- Handles the changes of one aggregate, of which Kafka has the first "delivered". A transient row that is gone was normally
+-- settled, so it counts as an event only if the upgrade has seen that somebody else removed rows.
+CREATE FUNCTION outbox_cdc_convert_events(slot text, outbox regclass, events jsonb[], lsns pg_lsn[], delivered bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  known CONSTANT outbox_home.outbox_slots := (SELECT outbox_slots FROM outbox_home.outbox_slots WHERE slot_name = slot);
+  positions bigint[];
+  ids uuid[];
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_served_by(slot) AS served WHERE served.outbox = outbox_cdc_convert_events.outbox) THEN
+    RETURN;
+  END IF;
+  EXECUTE format(
+    $query$SELECT array_agg(position), array_agg(id) FROM unnest($1) AS event, LATERAL (
+       SELECT position, id FROM %s WHERE id = (event ->> 'id')::uuid AND ((event ->> 'position')::bigint IN (position, first_position)) IS TRUE LIMIT 1) AS found$query$,
+    outbox)
+  INTO positions, ids USING events[:delivered];
+  PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids) WHERE ids IS NOT NULL;
+  EXECUTE format(
+    $query$SELECT array_agg(event ORDER BY number) FROM unnest($1, $2) WITH ORDINALITY AS change (event, lsn, number)
+     WHERE number > $3 AND lsn <= $4 AND NOT EXISTS (SELECT FROM %s WHERE outbox_table = $6 AND id = (event ->> 'id')::uuid)
+       AND ($5 OR event ->> 'transient' IS DISTINCT FROM 't' OR EXISTS (SELECT FROM %s WHERE id = (event ->> 'id')::uuid))$query$,
+    $name$outbox_home.outbox_discarded$name$, outbox)
+  INTO events USING events, lsns, delivered, known.rowless_until, known.had_removals, outbox;
+  PERFORM outbox_home.outbox_restore_events(outbox, events) WHERE events IS NOT NULL;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_convert_events(text, regclass, jsonb[], pg_lsn[], bigint) IS 'Private: part of outbox_cdc_convert.';
+
+-- Records that a slot needs no conversion any more, and a possible gap if it was lost before it could be read.
+CREATE FUNCTION outbox_cdc_converted(slot text, was_read boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  DELETE FROM outbox_home.outbox_bookmarks; -- A restored row can precede them.
+  UPDATE outbox_home.outbox_slots SET rowless_until = NULL, had_removals = NULL WHERE slot_name = slot AND rowless_until IS NOT NULL;
+  IF FOUND AND NOT was_read THEN
+    PERFORM outbox_home.outbox_note_gap(slot, format(
+      'slot "%s" was lost during the upgrade, which loses the waiting events whose rows a writer had deleted before', slot));
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_converted(text, boolean) IS 'Private: part of outbox_cdc_convert.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Gives a row to each of an aggregate's events that an earlier release has stored without one. "events" has the texts of each
 -- event's columns, in the order of delivery, and "position" is the position that the event has or once had.
 --
@@ -11776,8 +10879,8 @@ SELECT outbox_merge_constraints();
 -- only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
-  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
-  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved', 'outbox_removed']) AS kept;
+  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
+  'outbox_unsettled', 'outbox_unmoved', 'outbox_runs', 'outbox_run_rows']) AS kept;
 $source$, 'outbox_home', home);
 
 PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);

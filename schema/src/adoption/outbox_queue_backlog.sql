@@ -83,7 +83,7 @@ BEGIN
   PERFORM outbox_home.outbox_create(nspname::text, relname::text, adoption.slot_name, adoption.publication_name, 1)
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = adoption.outbox_table;
   UPDATE outbox_home.outbox_registry SET adopted_publication = adoption.publication_name WHERE outbox_table = adoption.outbox_table;
-  PERFORM outbox_home.outbox_start_baselines(adoption.outbox_table);
+  PERFORM outbox_home.outbox_use_slots(adoption.outbox_table);
 END
 $function$;
 

@@ -8,7 +8,7 @@ CREATE FUNCTION outbox_held_basis() RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', (SELECT sum(last_place) FROM outbox_home.outbox_held_slots))
+  SELECT concat(pg_relation_filenode($name$outbox_home.outbox_held$name$), ' ', (SELECT sum(added) FROM outbox_home.outbox_held_slots))
 $function$;
 
 COMMENT ON FUNCTION outbox_held_basis() IS 'Private: the basis of the bookmarks in outbox_held.';

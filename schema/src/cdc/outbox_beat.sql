@@ -16,7 +16,7 @@ DECLARE
   read_until CONSTANT timestamptz := outbox_home.outbox_read_until(slot);
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot AND database = current_database())
-     AND NOT EXISTS (SELECT FROM outbox_home.outbox_baselines WHERE slot_name = slot) THEN
+     AND NOT EXISTS (SELECT FROM outbox_home.outbox_served_by(slot)) THEN
     RAISE EXCEPTION USING
       ERRCODE = 'undefined_object',
       MESSAGE = format('outbox_beat: slot "%s" does not exist in database %I.', slot, current_database()),

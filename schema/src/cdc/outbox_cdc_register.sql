@@ -5,29 +5,23 @@
 -- The function takes these steps:
 --
 -- 1. It assigns the given slot and publication to each outbox that was never given a slot, provided that the given slot can
---    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
---    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
+--    deliver the outbox's rows.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots,
---    and whether the connector recognizes moved rows, which it declares in the setting outbox.knows_moves.
+--    of those can undo commits. It then stores the connector's publication and the server's identity in outbox_slots.
 -- 3. It records each outbox's kind of relay, and the payloads that the connector supports.
--- 4. It records the files of the published tables, and moves the bookmarks of repeated scans forward.
+-- 4. It moves the bookmarks of repeated scans forward.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   cluster CONSTANT text := outbox_home.outbox_cluster();
-  declares_moves CONSTANT boolean := (current_setting('outbox.knows_moves', true) = 'on') IS TRUE;
   outbox regclass;
 BEGIN
   -- An outbox that was never given a slot takes the one that reads it.
   FOR outbox IN
-    UPDATE outbox_home.outbox_registry SET slot_name = slot, publication_name = publication
-    WHERE relay = 'unknown' AND slot_name = 'outbox' AND shards = 1 AND slot <> 'outbox'
-      AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = 'outbox')
-      AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = 'outbox' AND s.database = current_database())
-      AND outbox_home.outbox_is_owned(outbox_table)
+    UPDATE outbox_home.outbox_registry AS entry SET slot_name = slot, publication_name = publication
+    WHERE relay = 'unknown' AND slot <> 'outbox' AND outbox_home.outbox_lacks_slot(entry)
       AND outbox_home.outbox_slot_check(outbox_table, slot, publication, NULL::text) IS NULL
     RETURNING outbox_table
   LOOP
@@ -40,10 +34,6 @@ BEGIN
   SELECT slot, publication, cluster
   WHERE NOT EXISTS (SELECT FROM outbox_home.outbox_slots WHERE (slot_name, relay_publication, relay_cluster) = (slot, publication, cluster))
   ON CONFLICT (slot_name) DO UPDATE SET relay_publication = publication, relay_cluster = cluster WHERE NOT known.is_dropped;
-  UPDATE outbox_home.outbox_slots SET knows_moves = declares_moves WHERE slot_name = slot AND knows_moves IS DISTINCT FROM declares_moves;
-  IF NOT declares_moves THEN -- An older connector would never return to the slot.
-    PERFORM outbox_home.outbox_cdc_bypass(slot, false), outbox_home.outbox_cdc_obstacle(slot, NULL::text);
-  END IF;
   FOR outbox IN
     SELECT outbox_table FROM outbox_home.outbox_shards
     WHERE slot_name = slot AND outbox_home.outbox_is_owned(outbox_table) AND outbox_home.outbox_is_published(outbox_table, publication)
@@ -58,7 +48,6 @@ BEGIN
     PERFORM outbox_home.outbox_note_payloads(outbox, slot, carries_bytes);
     PERFORM outbox_home.outbox_prune_unmoved(outbox);
   END LOOP;
-  PERFORM outbox_home.outbox_note_published_files(slot);
   PERFORM outbox_home.outbox_advance_bookmarks(slot);
 END
 $function$;

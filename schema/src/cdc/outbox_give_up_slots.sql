@@ -16,10 +16,14 @@ BEGIN
     IF EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND relay_cluster <> outbox_home.outbox_cluster()) THEN
       PERFORM outbox_home.outbox_note_gap(slot, 'the server was promoted, restored or upgraded, which can undo commits'::text);
     END IF;
-    INSERT INTO outbox_home.outbox_slots (slot_name, is_dropped, dropped_lsn, dropped_at)
-    VALUES (slot, true, outbox_home.outbox_wal_end(), clock_timestamp())
-    ON CONFLICT (slot_name) DO UPDATE
-    SET is_dropped = true, dropped_lsn = excluded.dropped_lsn, dropped_at = excluded.dropped_at, relay_cluster = NULL, undecodable_at = NULL;
+    IF EXISTS (SELECT FROM outbox_home.outbox_slots JOIN pg_replication_slots AS s ON s.slot_name = slot AND wal_status <> 'lost'
+               WHERE outbox_slots.slot_name = slot AND rowless_until IS NOT NULL) THEN
+      RAISE object_not_in_prerequisite_state USING
+        MESSAGE = format('Slot "%s" can have events from before the upgrade that have no row yet. Nothing was changed.', slot),
+        HINT = 'Start the upgraded connector, which gives them rows.';
+    END IF;
+    INSERT INTO outbox_home.outbox_slots (slot_name, is_dropped) VALUES (slot, true)
+    ON CONFLICT (slot_name) DO UPDATE SET is_dropped = true, relay_cluster = NULL, undecodable_at = NULL;
     RETURN QUERY SELECT slot FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
   END LOOP;
 END

@@ -9,8 +9,8 @@ AS $function$
       THEN 'it is not the registered slot of an outbox that OutboxCdcSource reads, so nothing would create it again'
     ELSE coalesce(
       outbox_home.outbox_takeover_problem(slot, min(publication)),
-      min(format('events of %s may exist only in the slot, because these roles can insert and delete its rows: ', outbox)
-          || outbox_home.outbox_direct_writers(outbox))) END
+      (SELECT 'it can have events from before the upgrade that have no row yet. Start the upgraded connector, which gives them rows'
+       FROM outbox_home.outbox_slots WHERE slot_name = slot AND rowless_until IS NOT NULL)) END
   FROM outbox_home.outbox_served_by(slot)
 $function$;
 

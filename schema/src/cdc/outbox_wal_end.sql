@@ -28,12 +28,3 @@ $function$;
 
 COMMENT ON FUNCTION outbox_wal_end() IS
   'Private: an LSN that separates what has been written from what a logical slot reads later.';
-
-CREATE FUNCTION outbox_cdc_wal_end() RETURNS pg_lsn
-LANGUAGE sql VOLATILE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT outbox_home.outbox_wal_end()
-$function$;
-
-COMMENT ON FUNCTION outbox_cdc_wal_end() IS 'Private: outbox_wal_end for OutboxCdcSource.';

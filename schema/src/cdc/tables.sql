@@ -4,24 +4,19 @@
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - is_dropped is true while an operator has dropped the slot for good, so that the connector does not create it.
--- - dropped_lsn and dropped_at record when that last happened, by the WAL and the clock of the server that had the slot.
---   A database that has these values also has every earlier commit of that server, even if it has moved since.
--- - knows_moves is false while the slot's connector is older than 0.10.0. The trigger outbox_order then moves no rows.
 -- - obstacle is the connector's report of why the slot's stream does not deliver.
--- - published_files and file_lost_at belong to outbox_cdc_may_advance.
+-- - rowless_until is set while the slot can have events up to that LSN which an earlier release has kept without a row.
+--   had_removals says whether that release has seen such a row being removed. outbox_cdc_convert clears both.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   undecodable_at    pg_lsn,
   relay_publication text,
   relay_cluster     text,
   is_dropped        boolean NOT NULL DEFAULT false,
-  dropped_lsn       pg_lsn,
-  dropped_at        timestamptz,
   spill_checked_at  timestamptz,
-  knows_moves       boolean,
   obstacle          text,
-  published_files   oid[],
-  file_lost_at      pg_lsn,
+  rowless_until     pg_lsn,
+  had_removals      boolean,
   CONSTRAINT outbox_slots_pkey PRIMARY KEY (slot_name)
 );
 

@@ -3,11 +3,11 @@
 -- this function to find out which new events have to wait behind held events.
 --
 -- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
--- place). Sorting is disabled, and only that index provides the order of the ORDER BY.
+-- outbox_table, row_position). Sorting is disabled, and only that index provides the order of the ORDER BY.
 --
 -- For the same purpose, the conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities.
 -- With plain equalities, the planner would know that both columns are constant, so the rows would only have to be ordered
--- by place. The primary key (slot_name, place) provides that order too. The planner would then scan the primary key if the
+-- by position. The primary key provides that order too. The planner would then scan the primary key if the
 -- table's statistics show one large aggregate, which means an aggregate with many held events.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
@@ -20,7 +20,7 @@ AS $function$
   SELECT hash FROM unnest(hashes) AS hash,
   LATERAL (
     SELECT FROM outbox_home.outbox_held WHERE aggregate_hash BETWEEN hash AND hash AND slot_name || '' = slot
-    ORDER BY aggregate_hash DESC, slot_name DESC, place DESC LIMIT 1) AS found
+    ORDER BY aggregate_hash DESC, slot_name DESC, outbox_table DESC, row_position DESC LIMIT 1) AS found
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_among(text, bigint[]) IS

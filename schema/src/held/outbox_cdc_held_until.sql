@@ -15,7 +15,7 @@ BEGIN
   IF stored IS NOT NULL THEN
     EXECUTE format(
       $query$SELECT count(*) FILTER (WHERE NOT (%s AND %s)) = $3 FROM (
-         SELECT position, first_position, id, aggregate_id, published_at FROM %s
+         SELECT position, id, aggregate_id, published_at FROM %s
          WHERE published_at IS NULL AND position BETWEEN $1 AND $2 ORDER BY position LIMIT $3) AS event$query$,
       outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox), outbox)
     INTO saves_work USING outbox_home.outbox_first_waiting(outbox), stored, min_rows;
@@ -39,21 +39,18 @@ DECLARE
   reached bigint;
 BEGIN
   SELECT * INTO basis, stored FROM outbox_home.outbox_stored_held_until(slot, outbox);
-  UPDATE outbox_home.outbox_baselines SET held_until = NULL
-  WHERE slot_name = slot AND outbox_table = outbox AND held_until IS NOT NULL AND stored IS NULL;
-  IF settled IS NULL OR settled <= stored OR outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
+  IF settled IS NULL OR outbox_home.outbox_sequence_fault(outbox) IS NOT NULL THEN
     RETURN;
   END IF;
   EXECUTE format(
     $query$SELECT coalesce((
        SELECT position - 1 FROM (
-         SELECT position, first_position, id, aggregate_id, published_at, row_number() OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS number
+         SELECT position, id, aggregate_id, published_at, row_number() OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS number
          FROM %s WHERE published_at IS NULL AND position > $1 AND position <= $2 ORDER BY position OFFSET 0) AS event
        WHERE number = $3 OR %s AND %s ORDER BY position LIMIT 1), $2)$query$,
     outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
-  INTO reached USING coalesce(stored, -9223372036854775807), settled, max_rows;
-  UPDATE outbox_home.outbox_baselines SET held_basis = basis, held_until = reached
-  WHERE slot_name = slot AND outbox_table = outbox AND reached IS DISTINCT FROM stored;
+  INTO reached USING coalesce(stored, -9223372036854775807), greatest(settled, stored), max_rows;
+  PERFORM outbox_home.outbox_set_bookmark('held until'::text, slot || ' ' || outbox::oid, basis, reached::numeric, true);
 END
 $function$;
 
@@ -68,8 +65,10 @@ AS $function$
 BEGIN
   basis := concat_ws(' ', outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_basis(outbox),
                      pg_relation_filenode($name$outbox_home.outbox_held$name$));
-  SELECT held_until INTO stored FROM outbox_home.outbox_baselines
-  WHERE slot_name = slot AND outbox_table = outbox AND held_basis = basis AND held_until <= outbox_home.outbox_last_position(outbox);
+  stored := outbox_home.outbox_bookmark('held until'::text, slot || ' ' || outbox::oid, basis, false);
+  IF stored > outbox_home.outbox_last_position(outbox) THEN
+    stored := NULL;
+  END IF;
 END
 $function$;
 

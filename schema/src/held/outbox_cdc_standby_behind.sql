@@ -1,9 +1,8 @@
 -- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
 -- there is no such standby.
 --
--- The CDC relay calls this function before it sends rows from a table, and after it has stored held events. It continues
--- only when the standbys have received those rows. Otherwise, a standby's synchronized copy of the slot could move past
--- events that the standby does not have, or Kafka could get an event that a failover undoes.
+-- The CDC relay calls this function before it sends rows that only the table has shown, or whose numbers it has recorded.
+-- It continues only when the standbys have received them. Otherwise, Kafka could get an event that a failover undoes.
 --
 -- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
 -- such a standby by either of these signs:

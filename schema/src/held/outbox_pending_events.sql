@@ -1,11 +1,7 @@
 -- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls this function to
 -- show events, and to select the events to correct or discard. The list has two parts.
 --
--- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
--- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
--- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
--- together with its LSN. An event that the relay has read from the outbox table instead of the slot has no LSN. The
--- function returns 0 as its LSN.
+-- The first part is the events that the CDC relay holds. Their LSN is returned as 0.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
 -- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
@@ -28,12 +24,12 @@ DECLARE
   parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
-  -- ID and LSN identify a held event, because its place changes when the slot repeats it.
-  RETURN QUERY
-  SELECT event_id, coalesce(lsn - '0/0', 0)::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%' THEN 'awaits_topic' ELSE state END,
-         CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
-         column_texts[array_position(column_names, 'aggregate_type')], nullif(topic, '')
-  FROM outbox_home.outbox_held WHERE outbox_table = outbox ORDER BY slot_name, place;
+  RETURN QUERY EXECUTE format(
+    $sql$SELECT event_id, 0::bigint, CASE WHEN holds_topic THEN 'holds_topic' WHEN state LIKE 'topic%%' THEN 'awaits_topic' ELSE state END,
+       CASE state WHEN 'parked' THEN reason ELSE state END, aggregate_hash,
+       (SELECT aggregate_type::text FROM %s WHERE id = held.event_id AND (position = held.row_position) IS TRUE LIMIT 1), nullif(topic, '')
+     FROM %s AS held WHERE outbox_table = $1 ORDER BY row_position$sql$, outbox, $name$outbox_home.outbox_held$name$)
+  USING outbox;
   IF parked IS NOT NULL THEN
     -- Under CDC, an unpublished row may have been sent. After outbox_correct, the reason is that of another aggregate type.
     RETURN QUERY EXECUTE format(

@@ -5,19 +5,14 @@
 -- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
 -- - Events that wait because their topic does not exist, or because Kafka denies access to that topic.
 --
--- An operator may have corrected an event with outbox_correct before releasing it. The relay must then send only the
--- corrected version, and never the original.
---
 -- The function takes these steps:
 --
 -- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
---    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
---    function with which the relay stores events.
+--    held events again. This update comes first so that the tables are locked in the same order as in
+--    outbox_cdc_list_held.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events, and settles their rows. It records them in
---    outbox_held_discards, so that the relay omits them if the slot redelivers them.
---    If "discard" is false, the function changes the events' state
---    to 'queued'. In that case, event_ids can be NULL to release all parked events.
+--    contains its ID. If "discard" is true, the function settles their rows. Otherwise it changes their state to
+--    'queued', and event_ids can be NULL to release all parked events.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -26,23 +21,15 @@ DECLARE
   stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
   positions bigint[];
-  slots text[];
 BEGIN
-  -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
+  -- First, as in outbox_cdc_list_held. The relay reads all its held events again when it sees the new number.
   UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
   WHERE slot_name IN (SELECT slot_name FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped));
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
-    WITH discarded AS (
-      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
-    remembered AS (
-      INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
-      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position), array_agg(slot_name) INTO resolved, positions, slots FROM discarded;
-    PERFORM outbox_home.outbox_settle_held(slot, outbox, array_agg(position), array_agg(id))
-    FROM unnest(slots, positions, resolved) AS discarded (slot, position, id) GROUP BY slot;
+    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position) INTO resolved, positions FROM (
+      SELECT * FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) FOR UPDATE) AS chosen;
+    PERFORM outbox_home.outbox_settle_listed(outbox, positions, resolved);
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false

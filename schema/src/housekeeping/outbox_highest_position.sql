@@ -1,5 +1,5 @@
--- Returns a value of the outbox's column "position" that no unpublished row exceeds. outbox_renew_baseline
--- calls it. The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds.
+-- The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
 -- an unpublished row. The sequence alone is not enough, because rows that were loaded with explicit positions can lie above
 -- it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint

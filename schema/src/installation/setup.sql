@@ -25,5 +25,5 @@ SELECT outbox_merge_constraints();
 -- only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
-  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
-  'outbox_baselines', 'outbox_unsettled', 'outbox_unmoved', 'outbox_removed']) AS kept;
+  'outbox_heartbeat', 'outbox_bookmarks', 'outbox_unmarked', 'outbox_slots', 'outbox_relay_topics',
+  'outbox_unsettled', 'outbox_unmoved', 'outbox_runs', 'outbox_run_rows']) AS kept;

@@ -5,7 +5,7 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
-  effect CONSTANT text := format('Events of %s can arrive out of order when a relay reads them from the table', outbox);
+  effect CONSTANT text := format('Events of %s can arrive out of order', outbox);
   sequence CONSTANT text := pg_get_serial_sequence(outbox::text, 'position');
   unmoved outbox_home.outbox_unmoved;
 BEGIN
@@ -13,7 +13,7 @@ BEGIN
   SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
   IF code = 'sequence_cached' THEN
     message := format(
-      '%s, because sequence %2$s does not hand out its values in order. A polling relay sends nothing meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+      '%s, because sequence %2$s does not hand out its values in order. The relay sends none of them meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
   ELSIF code = 'sequence_restarted' THEN
     message := format(
       '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',

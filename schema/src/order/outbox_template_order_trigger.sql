@@ -76,8 +76,7 @@ BEGIN
     must_move := FOUND;
   END IF;
 
-  -- A connector that does not know moved rows would take each of them for a row that its slot has missed.
-  IF must_move AND NOT EXISTS (SELECT FROM {{known_slots}} WHERE slot_name = ANY ({{slots}}::text[]) AND NOT knows_moves) THEN
+  IF must_move THEN
     IF own_last = NEW.position THEN
       OPEN own_rows FOR
         SELECT tableoid, ctid, created_at, {{event}} AS event FROM {{table}}
@@ -88,9 +87,12 @@ BEGIN
         WHERE published_at IS NULL AND position BETWEEN NEW.position AND own_last AND {{is_own}}
         ORDER BY coalesce(first_position, position);
     END IF;
-    LOOP
-      FETCH own_rows INTO own;
-      EXIT WHEN NOT FOUND;
+    FETCH own_rows INTO own;
+    IF NOT FOUND THEN
+      CLOSE own_rows;
+      RETURN NULL; -- The row was deleted. If outbox_keep has put it back, the new row fires too.
+    END IF;
+    WHILE FOUND LOOP
       UPDATE {{table}} SET position = DEFAULT, first_position = coalesce(first_position, position)
       WHERE tableoid = own.tableoid AND ctid = own.ctid {{in_own_partition}} RETURNING ctid INTO new_place;
       -- A user's trigger can skip the update, or take it for a sign of delivery and remove or clear the event.
@@ -98,6 +100,7 @@ BEGIN
       IF NOT FOUND THEN
         RAISE triggered_action_exception;
       END IF;
+      FETCH own_rows INTO own;
     END LOOP;
     CLOSE own_rows;
     -- A deferred update trigger has to run now, because its error would later fail the commit.
@@ -128,11 +131,7 @@ $template$::text, jsonb_build_object(
     'sequence', quote_literal(pg_get_serial_sequence(entry.outbox_table::text, 'position')) || '::regclass',
     'decided', quote_literal('outbox.ordered_' || md5(entry.outbox_table::text)),
     'event', 'ROW(id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)'::text,
-    'known_slots', $name$outbox_home.outbox_slots$name$::text,
     'unmoved', $name$outbox_home.outbox_unmoved$name$::text,
-    'slots', quote_literal(ARRAY(
-      SELECT outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) FROM generate_series(0, entry.shards - 1) AS shard
-      WHERE entry.relay <> 'polling')),
     -- A savepoint's ID is later than its transaction's, and the difference of their ages gives it in 64 bits.
     'is_own', $sql$CASE
         WHEN age(xmin) >= (SELECT age(pg_current_xact_id()::xid)) THEN xmin = (SELECT pg_current_xact_id()::xid)

@@ -12,8 +12,7 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_tidy(text, integer) IS 'Private: retries the rows that could not be settled.';
 
 -- Tries again to settle the rows in outbox_unsettled that have had the fewest retries, and returns whether it has settled
--- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone. A transaction
--- holds the lock on its own ID until it is visible, so the function leaves the rows of such a transaction.
+-- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone.
 CREATE FUNCTION outbox_retry_unsettled(outbox regclass, max_rows integer) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -21,9 +20,7 @@ SET enable_seqscan = off
 SET jit = off
 AS $function$
 DECLARE
-  running CONSTANT bigint[] := ARRAY(SELECT transactionid::text::bigint FROM pg_locks WHERE locktype = 'transactionid');
-  fewest CONSTANT integer := (
-    SELECT min(retries) FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox AND (transaction_id = ANY (running)) IS NOT TRUE);
+  fewest CONSTANT integer := (SELECT min(retries) FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox);
   positions bigint[];
   ids uuid[];
   has_settled boolean;
@@ -31,7 +28,7 @@ BEGIN
   SELECT array_agg(position), array_agg(id) INTO positions, ids
   FROM (
     SELECT * FROM outbox_home.outbox_unsettled
-    WHERE outbox_table = outbox AND retries = fewest AND (transaction_id = ANY (running)) IS NOT TRUE
+    WHERE outbox_table = outbox AND retries = fewest
     ORDER BY position LIMIT greatest(1, max_rows >> least(fewest, 30))) AS oldest;
   DELETE FROM outbox_home.outbox_unsettled
   WHERE outbox_table = outbox AND position = ANY (positions) AND ((position, id) IN (

@@ -3,7 +3,7 @@
 -- owner, because the table's triggers run with that role's privileges. An outbox without a relay is listed if it is in its
 -- publication. Otherwise it merely has the default slot name, and may be meant for another relay.
 --
--- The relay calls this function several times for each page. PL/pgSQL keeps the plan, which costs more than the query.
+-- The relay calls this function for each batch. PL/pgSQL keeps the plan, which costs more than the query.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE plpgsql STABLE

@@ -1,7 +1,6 @@
 -- Settles the rows of delivered events: it deletes the transient rows, and marks the others as published. "positions" and
 -- "ids" are parallel arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A
--- moved row matches its first position too, because the slot names it by that. A row that cannot be settled is
--- recorded in outbox_unsettled.
+-- row that cannot be settled is recorded in outbox_unsettled.
 CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -42,15 +41,8 @@ DECLARE
   is_given_in_order CONSTANT text := is_candidate
     || ' AND (position = $1[width_bucket(position, $1)] AND id = $2[width_bucket(position, $1)]) IS TRUE';
   find CONSTANT text := format(
-    'SELECT array_agg(position), array_agg(id), array_agg(coalesce(first_position, position)), bool_or(transient), bool_or(transient IS NOT TRUE)
+    'SELECT array_agg(position), array_agg(id), bool_or(transient), bool_or(transient IS NOT TRUE)
      FROM %s AS event WHERE %s', outbox, is_given);
-  -- Only the rows that are not at their given positions are looked up by ID, which searches every partition.
-  follow_moves CONSTANT text := format(
-    'SELECT array_agg(coalesce(
-       (SELECT position FROM %1$s WHERE published_at IS NULL AND position = given.position AND (id = given.id) IS TRUE LIMIT 1),
-       (SELECT position FROM %1$s WHERE id = given.id AND first_position = given.position LIMIT 1), given.position) ORDER BY number)
-     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number)', outbox);
-  first_positions bigint[] := positions;
   is_free CONSTANT text := format(
     'published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %s AS event WHERE %s FOR NO KEY UPDATE SKIP LOCKED)) AND %s',
     outbox, is_given, has_key);
@@ -77,8 +69,7 @@ BEGIN
     NULL; -- The following statements skip locked rows, and report any other error.
   END;
   BEGIN
-    EXECUTE follow_moves INTO positions USING positions, ids;
-    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     IF positions IS NULL THEN
       RETURN;
     END IF;
@@ -90,12 +81,12 @@ BEGIN
       EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE transient IS NOT TRUE AND %s', outbox, is_free) USING positions, ids;
     END IF;
     PERFORM set_config('outbox.marking', '', true);
-    EXECUTE find INTO positions, ids, first_positions, has_transient, has_retained USING positions, ids;
+    EXECUTE find INTO positions, ids, has_transient, has_retained USING positions, ids;
     reason := 'a trigger, a rule or a row lock has kept them';
   EXCEPTION WHEN OTHERS THEN
     reason := format('deleting or marking them has failed with SQLSTATE %s', SQLSTATE);
   END;
-  RETURN QUERY SELECT kept.*, reason FROM unnest(first_positions, ids) AS kept;
+  RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
 END
 $function$;
 

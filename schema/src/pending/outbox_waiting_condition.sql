@@ -7,7 +7,7 @@ AS $function$
   SELECT format(
     '(event.published_at IS NULL AND NOT %s AND NOT EXISTS (
        SELECT FROM %s AS sent
-       WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, coalesce(event.first_position, event.position), event.id) OFFSET 0))',
+       WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, event.position, event.id) OFFSET 0))',
     outbox_home.outbox_held_condition(outbox), $name$outbox_home.outbox_unsettled$name$, outbox::oid)
 $function$;
 

@@ -52,7 +52,6 @@ BEGIN
     SET slot_name = slot_name, publication_name = publication_name, shards = shards,
         relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
     WHERE entry.outbox_table = outbox;
-    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
   IF registered IS NULL THEN

@@ -11,9 +11,8 @@
 -- The function refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
 -- OutboxCdcSource sends those events.
 --
--- The polling relay marks rows that the slot still has. A change from or to polling therefore deletes the baselines, so
--- that the connector does not send those rows again. The function also forgets the heartbeats of each slot that
--- OutboxCdcSource has left, because they would make the slot look stalled.
+-- The function also forgets the heartbeats of each slot that OutboxCdcSource has left, because they would make the slot look
+-- stalled.
 CREATE FUNCTION outbox_set_relay(relay text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -44,9 +43,6 @@ BEGIN
       binary_payloads = entry.binary_payloads AND relay <> 'unknown'
   WHERE entry.outbox_table = outbox;
   PERFORM outbox_home.outbox_regenerate(outbox);
-  IF previous <> relay AND ARRAY[previous, relay] && '{polling, switching}' THEN
-    DELETE FROM outbox_home.outbox_baselines WHERE outbox_table = outbox;
-  END IF;
   abandoned := ARRAY(
     SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
     GROUP BY shard.slot_name

@@ -45,8 +45,7 @@ BEGIN
   END IF;
 
   SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
-  SELECT slot_name, known.obstacle, baseline = 9223372036854775807 AS is_bypassed INTO stalled
-  FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_baselines USING (slot_name)
+  SELECT slot_name, known.obstacle INTO stalled FROM outbox_home.outbox_slots AS known JOIN outbox_home.outbox_shards USING (slot_name)
   WHERE outbox_table = outbox AND known.obstacle IS NOT NULL ORDER BY slot_name LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
@@ -76,14 +75,8 @@ BEGIN
   ELSIF stalled.obstacle IS NOT NULL THEN
     code := 'slot_stalled';
     message := format(
-      'Events of %s do not arrive through slot "%s", because %s. %s The slot retains WAL meanwhile. See docs/operations/slot-recovery.md.',
-      outbox, stalled.slot_name, stalled.obstacle,
-      concat_ws(' ',
-        CASE WHEN stalled.is_bypassed THEN 'A running connector sends them from the table, and returns to the slot by itself.' ELSE 'They wait in the table.' END,
-        (outbox_home.outbox_order_problem(outbox)).message,
-        CASE WHEN NOT stalled.is_bypassed AND outbox_home.outbox_lists_removed(stalled.slot_name, outbox) IS NOT TRUE THEN format(
-          'The table can replace the slot only if its triggers outbox_removed_by_* have been ENABLE ALWAYS since before the stall. As the table''s owner, run SELECT %s(%L).',
-          $name$outbox_home.outbox_regenerate$name$, outbox) END));
+      'Events of %s do not arrive through slot "%s", because %s. A running connector sends them from the table, and returns to the slot by itself. See docs/operations/slot-recovery.md.',
+      outbox, stalled.slot_name, stalled.obstacle);
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(

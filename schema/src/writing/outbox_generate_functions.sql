@@ -29,7 +29,7 @@ BEGIN
   PERFORM outbox_home.outbox_generate_names(entry);
   PERFORM outbox_home.outbox_create_replay_trigger(entry.outbox_table);
   PERFORM outbox_home.outbox_generate_order(entry);
-  PERFORM outbox_home.outbox_create_removal_triggers(entry.outbox_table);
+  PERFORM outbox_home.outbox_create_keep_triggers(entry.outbox_table);
   FOREACH mode IN ARRAY '{_write, _append}'::text[] LOOP
     PERFORM outbox_home.outbox_create_wrapper(
       entry.outbox_table, mode, '_bytes'::text,

@@ -6,7 +6,7 @@
 -- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
 -- privileges the caller lacks.
 --
--- The function first deletes the registry entries of dropped tables, together with their baselines and their rows in
+-- The function first deletes the registry entries of dropped tables, together with their rows in
 -- other tables. These rows identify a table by its OID, which PostgreSQL could reuse for a new table.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
@@ -27,8 +27,7 @@ BEGIN
   WITH dropped AS (
     DELETE FROM outbox_home.outbox_registry WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = outbox_table)
     RETURNING outbox_table),
-  baselines AS (DELETE FROM outbox_home.outbox_baselines WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
-  removed AS (DELETE FROM outbox_home.outbox_removed WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
+  held AS (DELETE FROM outbox_home.outbox_held WHERE outbox_table IN (SELECT outbox_table FROM dropped)),
   unmoved AS (DELETE FROM outbox_home.outbox_unmoved WHERE outbox_table IN (SELECT outbox_table FROM dropped))
   DELETE FROM outbox_home.outbox_unsettled WHERE outbox_table IN (SELECT outbox_table FROM dropped);
   FOR entry IN

@@ -23,6 +23,8 @@ import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.connect.internal.cdc.reader.FastPath;
+import org.outboxconnect.connect.internal.cdc.reader.PumpedStream;
+import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
 import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.connect.internal.delivery.Feedback;
@@ -97,6 +99,7 @@ public final class CdcTask extends SourceTask {
             started.gate(),
             progress,
             lock(started),
+            started.usesTransactions(),
             parking);
     Relay created = events.start(started, services, sessions(services));
     ConnectorModel connector = new ConnectorModel(config.given());
@@ -122,12 +125,23 @@ public final class CdcTask extends SourceTask {
 
   private SlotSession.Opener sessions(TaskServices services) {
     boolean fast = FastPath.isUsable(config);
-    PostgresCdcStore.Reader reader =
-        (database, origin) -> DebeziumStream.start(config, fast, context, database, origin);
+    SlotSession.Opener streaming =
+        () ->
+            new OneTableSession(
+                services,
+                new OneTableDatabase(
+                    config,
+                    (database, origin) ->
+                        DebeziumStream.start(config, fast, context, database, origin, true)));
     if (config.isOneTable()) {
-      return () -> new OneTableSession(services, new OneTableDatabase(config, reader));
+      return streaming;
     }
-    return () -> Session.open(services, new PostgresCdcStore(config, reader));
+    PostgresCdcStore.Reader<LiveChanges> live =
+        (database, origin) ->
+            PumpedStream.start(
+                DebeziumStream.start(config, fast, context, database, origin, false),
+                config.slot());
+    return () -> Session.open(services, new PostgresCdcStore(config, live), streaming);
   }
 
   private Position storedOffset() {

@@ -107,7 +107,7 @@ public final class CdcValidation {
           .streamFault()
           .filter(fault -> !fault.key().equals(CdcConfig.SLOT))
           .ifPresent(problems::add);
-      problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
+      problems.addAll(OwnedSettings.filterProblems(config.given(), List.copyOf(check.outboxes)));
       for (String outbox : check.outboxes) {
         problems.addAll(DatabaseCheck.routingProblems(database, config, outbox));
       }

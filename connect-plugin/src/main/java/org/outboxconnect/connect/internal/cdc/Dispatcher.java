@@ -8,13 +8,15 @@ import java.util.Deque;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.change.RunOffset;
 import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.hold.Holding;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.pending.Reader;
+import org.outboxconnect.connect.internal.cdc.pending.Run;
 import org.outboxconnect.connect.internal.cdc.pending.Settler;
-import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
@@ -23,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes one session's records through the stage that holds events, and settles their rows once
- * Kafka has acknowledged them. Both kinds of session use it, with and without a slot.
+ * Passes one session's records through the stage that holds events, gives them their offsets, and
+ * settles their rows once Kafka has acknowledged them.
  */
 final class Dispatcher {
 
@@ -33,44 +35,73 @@ final class Dispatcher {
   private static final int LARGE_BATCH = 1_000;
   private static final int MAX_IN_LARGE_BATCHES = 8_000;
 
+  /** Records whose numbers the standbys have yet to receive. */
+  private record Recorded(List<SourceRecord> records, long lsn) {}
+
   private final Deque<Receipt> large = new ArrayDeque<>();
   private final TaskServices services;
+  private final CdcStore store;
+  private final Reader reader;
   private final Settler settler;
   private final BackgroundJob settling;
   private final @Nullable Holding holding;
+  private @Nullable Recorded recorded;
 
-  /** Call it while no process is reading the slot. */
-  Dispatcher(TaskServices services, CdcStore store, String session) throws SQLException {
-    CdcConfig config = services.config();
-    Progress progress = services.progress();
+  Dispatcher(TaskServices services, CdcStore store, Reader reader) {
     Parking parking = services.parking();
     this.services = services;
-    this.holding =
-        parking == null ? null : new Holding(store, config, session, parking, services.ticker());
+    this.store = store;
+    this.reader = reader;
+    this.holding = parking == null ? null : new Holding(store, reader, parking, services.ticker());
     this.settler =
         new Settler(
-            store.openSettling(),
-            progress.unsettled,
-            config.heartbeatInterval(),
+            store.settling(),
+            services.progress().unsettled,
+            services.config().heartbeatInterval(),
             services.ticker());
-    this.settling = new BackgroundJob(services.threads().apply("outbox-settle-" + config.slot()));
+    this.settling = new BackgroundJob(services.thread("settle"));
   }
 
   /** Returns the next records to send, or none after a short wait. */
-  List<SourceRecord> next(Records source, Findings findings)
-      throws SQLException, InterruptedException {
+  List<SourceRecord> next(Findings findings) throws SQLException, InterruptedException {
     settling.throwIfFailed();
     if (settler.isDue()) {
       settling.request(settler::run);
     }
-    if (settler.isBehind()) {
+    if (recorded != null) {
+      return awaitStandbys(recorded);
+    } else if (settler.isBehind()) {
       services.ticker().sleep(5);
       return List.of();
     }
     awaitRoom();
-    return holding == null
-        ? source.next(findings.installationOfOutbox().keySet())
-        : holding.next(source, findings);
+    List<SourceRecord> records = holding == null ? reader.next(true) : holding.next(findings);
+    if (records.isEmpty()) {
+      return records;
+    }
+    Run run = services.progress().run;
+    if (ChangeEvents.isHeartbeat(records.get(records.size() - 1))) {
+      run.completed(
+          Position.after(
+              reader.round().start().lsn(), reader.round().start().micros(), services.config()));
+    }
+    if (!services.usesTransactions()) {
+      run.numberHeartbeats(records, store);
+      return records;
+    }
+    boolean areHeld = holding != null && holding.hasReleased();
+    return awaitStandbys(new Recorded(records, run.numberEach(records, areHeld, store.runs())));
+  }
+
+  private List<SourceRecord> awaitStandbys(Recorded waiting)
+      throws SQLException, InterruptedException {
+    if (store.pendingRows().isReplicated(waiting.lsn)) {
+      recorded = null;
+      return waiting.records;
+    }
+    recorded = waiting;
+    services.ticker().sleep(5);
+    return List.of();
   }
 
   /**
@@ -86,12 +117,9 @@ final class Dispatcher {
     }
   }
 
-  void settleNow() throws SQLException {
-    settler.settleAll();
-  }
-
-  /** Notes that the records of the last call of {@link #next} have been queued for sending. */
+  /** Notes that the records of the last call of {@link #next}, which had some, are queued. */
   void sent(List<SourceRecord> records, Receipt receipt) {
+    services.progress().run.sent();
     services.progress().unsettled.sent(records, receipt);
     if (records.size() >= LARGE_BATCH) {
       large.add(receipt);
@@ -101,9 +129,13 @@ final class Dispatcher {
     }
   }
 
-  /** Returns the position that may be confirmed to the slot, at most the stored offset. */
-  Position confirmable(Position stored, String session) throws SQLException {
-    return settler.confirmable(stored, session);
+  /**
+   * Forgets the recorded rows up to a number that Kafka has acknowledged, once they are settled.
+   */
+  void forget(RunOffset.Numbered acknowledged) throws SQLException {
+    if (settler.settleAll()) {
+      store.runs().forget(acknowledged);
+    }
   }
 
   Observation.Parking parkingOf(SourceRecord record) {
@@ -128,7 +160,7 @@ final class Dispatcher {
 
   /** Settles what Kafka has acknowledged, so that the next task sends few duplicates. */
   void finish() throws SQLException {
-    settler.settleAll();
+    var unused = settler.settleAll();
     if (holding != null) {
       holding.deleteAcknowledged();
     }

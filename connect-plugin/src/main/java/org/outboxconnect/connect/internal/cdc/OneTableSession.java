@@ -6,6 +6,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.UUID;
+import java.util.function.LongPredicate;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
@@ -23,14 +26,15 @@ import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
 import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase.WalEnd;
 import org.outboxconnect.connect.internal.cdc.slot.Continuity;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams the slot of a one-table setup from one PostgreSQL server. It starts at the slot's own
+ * Streams a slot whose events have no rows to rely on, from one PostgreSQL server. That is the slot
+ * of a one-table setup, or a second slot of the full installation. It starts at the slot's own
  * position, and confirms only offsets that it has created itself. An offset from another server or
  * another WAL history can therefore never make it pass an event.
  *
@@ -38,21 +42,32 @@ import org.slf4j.LoggerFactory;
  * the WAL. If the stream gets there without an event, a heartbeat record carries that progress into
  * the offsets, so that an idle slot advances.
  */
-final class OneTableSession extends StreamingSession {
+final class OneTableSession implements SlotSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(OneTableSession.class);
 
+  private final String id = UUID.randomUUID().toString();
+  private final TaskServices services;
+  private final CdcConfig config;
+  private final BackgroundJob checks;
+  private final BackgroundJob confirmations;
   private final OneTableDatabase database;
   private final ChangeEvents events;
   private final IdentityHashMap<Schema, Boolean> isOutboxBySchema = new IdentityHashMap<>();
   private final Object checking = new Object();
+  private final Object closing = new Object();
 
   private volatile @Nullable ChangeStream stream;
+  private volatile boolean hasEnded;
   private volatile boolean hasStreamed;
+  private volatile boolean hasSynchronousStandby;
   private volatile GapNotes notes = GapNotes.NONE;
 
   /** What the stream must pass before the next heartbeat; null while no heartbeat is due. */
   private volatile @Nullable WalEnd awaited;
+
+  /** Changes whose commits a synchronous standby has not confirmed yet. */
+  private List<SourceRecord> unconfirmed = List.of();
 
   private List<Problem> omissions = List.of();
   private Continuity continuity = new Continuity(Position.NONE, 0, 0, GapNotes.NONE);
@@ -66,7 +81,10 @@ final class OneTableSession extends StreamingSession {
    * @param database a new connection to the database, which the session closes
    */
   OneTableSession(TaskServices services, OneTableDatabase database) {
-    super(services);
+    this.services = services;
+    this.config = services.config();
+    this.checks = new BackgroundJob(services.thread("heartbeat"));
+    this.confirmations = new BackgroundJob(services.thread("confirm"));
     this.database = database;
     this.events = new ChangeEvents(config);
     this.nextHeartbeatNanos = services.ticker().nanos();
@@ -80,24 +98,38 @@ final class OneTableSession extends StreamingSession {
     Position sent = services.progress().sent;
     delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
     continuity = new Continuity(delivered, startLsn, database.walEnd().lsn(), notes);
-    ChangeStream opened = database.stream(origin(startLsn));
-    stream = opened;
-    noteStream(opened, startLsn);
+    stream = database.stream(origin(startLsn));
+    LOG.info(
+        "Streaming slot [{}] of {} from LSN {}",
+        config.slot(),
+        config.address(),
+        PgOutput.lsnText(startLsn));
     database.onShutdown(() -> hasStreamed, this::closeStream);
   }
 
-  @Override
-  void throwIfShutDown() throws SQLException {
-    database.throwIfShutDown();
+  private Position.Origin origin(long confirmableLsn) {
+    return new Position.Origin(Position.source(config), id, confirmableLsn);
   }
 
   @Override
-  List<SourceRecord> next() throws SQLException, InterruptedException {
+  public List<SourceRecord> poll() throws SQLException, InterruptedException {
+    database.throwIfShutDown();
+    checks.throwIfFailed();
+    confirmations.throwIfFailed();
+    try {
+      return next();
+    } catch (RuntimeException e) {
+      database.throwIfShutDown(); // A shutdown closes the stream, which may be the cause.
+      throw e;
+    }
+  }
+
+  private List<SourceRecord> next() throws SQLException, InterruptedException {
     if (services.ticker().nanos() - nextHeartbeatNanos >= 0) {
       nextHeartbeatNanos = services.ticker().nanos() + config.heartbeatInterval().toNanos();
       checks.request(this::scheduleHeartbeat);
     }
-    List<SourceRecord> changes = nextChanges();
+    List<SourceRecord> changes = committedChanges();
     continuity.apply(notes);
     List<SourceRecord> records = new ArrayList<>(changes.size());
     for (SourceRecord change : changes) {
@@ -112,7 +144,10 @@ final class OneTableSession extends StreamingSession {
       }
     }
     WalEnd end = awaited;
-    if (records.isEmpty() && end != null && requireNonNull(stream).completeLsn() >= end.lsn()) {
+    if (records.isEmpty()
+        && unconfirmed.isEmpty()
+        && end != null
+        && requireNonNull(stream).completeLsn() >= end.lsn()) {
       pass(heartbeat(end), records);
       awaited = null;
     }
@@ -133,6 +168,27 @@ final class OneTableSession extends StreamingSession {
     Position.Origin reached = origin(requireNonNull(stream).completeLsn());
     return events.heartbeat(
         Position.idle(reached, passed.completeMicros(), continuity.lastEvent()));
+  }
+
+  /**
+   * Returns the next changes whose transactions a snapshot shows. The slot delivers a transaction
+   * while its commit still waits for a synchronous standby, so a failover could undo it.
+   */
+  private List<SourceRecord> committedChanges() throws SQLException, InterruptedException {
+    List<SourceRecord> changes = unconfirmed.isEmpty() ? nextChanges() : unconfirmed;
+    int committed = changes.size();
+    if (hasSynchronousStandby && !changes.isEmpty()) {
+      LongPredicate isVisible = database.endedTransactions();
+      committed =
+          (int)
+              changes.stream()
+                  .mapToLong(change -> Position.of(change).transactionId())
+                  .takeWhile(isVisible)
+                  .count();
+      services.ticker().sleep(committed == 0 ? 2 : 0);
+    }
+    unconfirmed = List.copyOf(changes.subList(committed, changes.size()));
+    return changes.subList(0, committed);
   }
 
   private List<SourceRecord> nextChanges() throws SQLException, InterruptedException {
@@ -168,15 +224,18 @@ final class OneTableSession extends StreamingSession {
             .formatted(config.slot(), reason, OneTableCheck.repair(config)));
   }
 
-  private boolean isEvent(SourceRecord change) {
+  private boolean isEvent(SourceRecord change) throws SQLException {
     return ChangeInspector.field(change.value(), "after") instanceof Struct columns
         && isOutbox(columns.schema(), change);
   }
 
-  private boolean isOutbox(Schema row, SourceRecord change) {
+  private boolean isOutbox(Schema row, SourceRecord change) throws SQLException {
     Boolean known = isOutboxBySchema.get(row);
     if (known == null) {
-      known = OneTableCheck.isOutbox(row.fields().stream().map(Field::name).toList());
+      known =
+          database.isOutbox(
+              ChangeInspector.tableOf((Struct) change.value()),
+              row.fields().stream().map(Field::name).toList());
       isOutboxBySchema.put(row, known);
       if (!known) {
         LOG.warn(
@@ -216,31 +275,65 @@ final class OneTableSession extends StreamingSession {
           .forEach(problem -> LOG.warn("New events may not be relayed. {}", problem.text()));
       omissions = found.omissions();
       notes = found.notes();
+      hasSynchronousStandby = found.hasSynchronousStandby();
       ChangeStream current = stream;
       if (current != null) {
-        current.verify(new Moment(0, 0, found.publishedTables()));
+        current.verify(found.publishedTables());
       }
     }
   }
 
   @Override
-  void confirm(Position stored, ChangeStream open) throws SQLException, InterruptedException {
-    check();
-    open.confirm(stored);
+  public void commit() {
+    confirmations.request(this::confirmStored);
+  }
+
+  /**
+   * Confirms the stored offset only if this session has created it. An earlier session may have
+   * been connected to another server, so its offset may not be a position in this server's WAL.
+   */
+  private synchronized void confirmStored() throws SQLException, InterruptedException {
+    ChangeStream open = stream;
+    Position stored = open == null || hasEnded ? Position.NONE : services.storedOffset().get();
+    if (open != null && !hasEnded && stored.isFromSession(id)) {
+      check();
+      open.confirm(stored);
+    }
   }
 
   @Override
-  public void abort(Exception failure) {
+  public void abort() {
     try (database) {
-      stop();
+      checks.close();
+      confirmations.close();
+      closeStream();
     }
   }
 
   @Override
   public void close() {
-    try (database) {
-      confirmLast();
-      stop();
+    try {
+      confirmStored();
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot confirm the last offset, so the next session may repeat some events", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      abort();
+    }
+  }
+
+  /**
+   * Closes the stream, or waits until the thread that is already closing it has finished. The next
+   * session therefore never reads the slot while this stream is still open.
+   */
+  private void closeStream() {
+    synchronized (closing) {
+      ChangeStream open = hasEnded ? null : stream;
+      hasEnded = true;
+      if (open != null) {
+        open.close();
+      }
     }
   }
 }

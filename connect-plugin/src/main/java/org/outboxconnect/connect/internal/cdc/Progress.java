@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.pending.Run;
 import org.outboxconnect.connect.internal.cdc.pending.UnsettledRows;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
@@ -22,15 +23,15 @@ final class Progress {
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
 
   final UnsettledRows unsettled = new UnsettledRows();
-  final Obstacle obstacle = new Obstacle();
+  final Run run = new Run();
 
   final PluginCounters counters = new PluginCounters();
   final LongAdder sessions =
-      counters.counter("sessions-opened-total", "Times that streaming started or reconnected");
+      counters.counter("sessions-opened-total", "Times that the task connected or reconnected");
   final Parking.Counters parking =
       new Parking.Counters(
           counters.counter(
-              "events-held-total", "Events that were stored because they could not be sent"),
+              "events-held-total", "Events that were held because they could not be sent"),
           counters.counter("events-released-total", "Held events that were published and deleted"),
           counters.counter("events-parked-total", "Times that a held event was parked"));
   final LongAdder gapCount =
@@ -39,14 +40,12 @@ final class Progress {
   /**
    * The position of the last record handed to the task's send queue, the {@code SendGate}. The task
    * waits for Kafka to acknowledge that record before it reconnects. At the start of a new session,
-   * this is therefore the position of a record that Kafka has acknowledged.
+   * this is therefore the position of a record that Kafka has acknowledged. Only {@link
+   * OneTableSession} needs it.
    */
   Position sent = Position.NONE;
 
-  /** When the last drain of a backlog from the tables began, or null. */
-  volatile @Nullable Long drainNanos;
-
-  /** Whether the task has stood by on this server, and has not opened the slot since. */
+  /** Whether the task has stood by on this server, and has not begun to read since. */
   boolean isTakingOver;
 
   private @Nullable Problem streamFault;

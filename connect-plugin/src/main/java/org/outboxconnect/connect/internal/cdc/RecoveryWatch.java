@@ -111,10 +111,6 @@ public final class RecoveryWatch implements AutoCloseable {
       } else {
         Optional<DatabaseCheck> checked =
             connection.unlessLocked(() -> DatabaseCheck.of(connection, config));
-        if (checked.isPresent() && checked.get().problems.isEmpty()) {
-          // A task that cannot read the tables instead fails without this right.
-          DatabaseCheck.requireReplication(connection, config);
-        }
         checked.ifPresent(found -> update(found.problems.stream().findFirst().orElse(null)));
       }
     } catch (SQLException | RuntimeException e) {

@@ -30,11 +30,8 @@ final class Relay {
   private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
 
-  /**
-   * The longest wait while the database answers, and either its tables could supply the events, or
-   * a frozen worker may be about to lose its locks.
-   */
-  private static final Duration BYPASS_BACKOFF = Duration.ofSeconds(2);
+  /** The longest wait while a frozen worker may be about to lose its locks. */
+  private static final Duration IN_USE_BACKOFF = Duration.ofSeconds(2);
 
   /** How often the standby tries the reader's lock. */
   private static final Duration STANDBY_INTERVAL = Duration.ofMillis(250);
@@ -93,7 +90,8 @@ final class Relay {
       }
       return;
     } else if (!services.lock().isHeld()) {
-      retryOrFail(new PlannedEnd("The task has lost the reader's lock"));
+      LOG.info("Reconnecting to {}. The task has lost the reader's lock", config.address());
+      abort();
       return;
     }
     List<SourceRecord> records;
@@ -108,10 +106,15 @@ final class Relay {
     }
     List<SourceRecord> admitted = admission.admit(records);
     lastReceipt = services.gate().add(admitted);
-    if (!admitted.isEmpty()) {
-      services.progress().sent = Position.of(admitted.get(admitted.size() - 1));
+    if (!admitted.isEmpty()
+        && admitted.get(admitted.size() - 1).sourceOffset() instanceof Position last) {
+      services.progress().sent = last;
     }
-    current.sent(records, lastReceipt);
+    try {
+      current.sent(records, lastReceipt);
+    } catch (SQLException | RuntimeException e) {
+      retryOrFail(e);
+    }
   }
 
   /**
@@ -150,7 +153,6 @@ final class Relay {
     }
     isStandby = true;
     services.progress().isTakingOver = true;
-    services.progress().obstacle.clear();
     forgetFailures();
     nextAttempt = ticker.nanos() + STANDBY_INTERVAL.toNanos();
   }
@@ -161,30 +163,28 @@ final class Relay {
     lastFailure = "";
   }
 
-  private void retryOrFail(Exception failure) {
+  private void abort() {
     SlotSession failed = session;
     session = null;
     if (failed != null) {
-      failed.abort(failure);
+      failed.abort();
     }
-    if (failure instanceof PlannedEnd) {
-      LOG.info("Reconnecting to {}. {}", config.address(), failure.getMessage());
-      return;
-    }
+  }
+
+  private void retryOrFail(Exception failure) {
+    boolean repeatsEvents = session instanceof OneTableSession || config.isOneTable();
+    abort();
     ConnectException error = describe(failure);
     Duration wait = backoff.compareTo(config.maxBackoff()) < 0 ? backoff : config.maxBackoff();
-    // On one table, each new session would repeat events.
     boolean isOwnDefect =
-        !config.isOneTable()
+        !repeatsEvents
             && !(failure instanceof ConnectException)
             && Failures.sqlCause(failure).isEmpty();
-    boolean mayBeBypassed =
-        failed != null && failed.hasOtherSource() && !(failure instanceof Problem.Blocked);
     boolean isTransient = Failures.isTransient(failure);
-    if ((mayBeBypassed || Failures.isInUse(failure)) && wait.compareTo(BYPASS_BACKOFF) > 0) {
-      wait = BYPASS_BACKOFF;
+    if (Failures.isInUse(failure) && wait.compareTo(IN_USE_BACKOFF) > 0) {
+      wait = IN_USE_BACKOFF;
     }
-    if (isTransient || isOwnDefect || mayBeBypassed) {
+    if (isTransient || isOwnDefect) {
       blockedSince = null;
       backoff = wait.multipliedBy(2);
     } else if (error instanceof Problem.Blocked && !hasBeenBlockedTooLong()) {
@@ -250,7 +250,7 @@ final class Relay {
 
   /**
    * Parks a record that has caused the task to fail, so that the restarted task can continue past
-   * it. To <i>park</i> a record is to store its event in the table {@code outbox_held} for a later
+   * it. To <i>park</i> a record is to list its event in the table {@code outbox_held} for a later
    * retry. If no session is open, the record cannot be parked, and the restarted task fails on the
    * same record again.
    */

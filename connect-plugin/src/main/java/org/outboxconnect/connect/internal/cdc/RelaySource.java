@@ -32,7 +32,7 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
  * Delivery} hands the queued records to Connect and handles failed sends.
  *
  * <p>With {@code on.violation=park}, the connector <i>parks</i> an event that it cannot send: it
- * stores the event in the table {@code outbox_held}, and continues with other events.
+ * lists the event in the table {@code outbox_held}, and continues with other events.
  */
 final class RelaySource implements EventSource {
 

@@ -7,7 +7,9 @@ import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 
-/** One connection to the slot, from which a {@link Relay} reads records until the first failure. */
+/**
+ * One connection to the database, from which a {@link Relay} reads records until the first failure.
+ */
 interface SlotSession extends AutoCloseable {
 
   /** Connects to the database, without starting to stream. */
@@ -15,35 +17,30 @@ interface SlotSession extends AutoCloseable {
     SlotSession open() throws SQLException;
   }
 
-  /** Checks the database, and starts streaming. */
+  /** Checks the database, and begins to read. */
   void start() throws SQLException, InterruptedException;
 
   /** Returns the next records, or none after a short wait. */
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
   /** Notes that the last poll's records have been queued for sending. */
-  default void sent(List<SourceRecord> records, Receipt receipt) {}
+  default void sent(List<SourceRecord> records, Receipt receipt) throws SQLException {}
 
   /** Returns how the record's event would be retried if the task parked it. */
   default Observation.Parking parkingOf(SourceRecord record) {
     return Observation.Parking.FINAL;
   }
 
-  /** Parks a record that has caused the task to fail, if the session can store events. */
+  /** Parks a record that has caused the task to fail, if the session can hold events. */
   default void park(SourceRecord record, Culprit culprit) {}
 
-  /** Confirms the stored offset in the background. Call it when Connect has stored offsets. */
-  void commit();
+  /** Notes that Connect has stored offsets. Any thread may call it. */
+  default void commit() {}
 
-  /** Whether a later session can read the tables if this session's failure repeats. */
-  default boolean hasOtherSource() {
-    return false;
-  }
+  /** Ends the session after a failure. */
+  void abort();
 
-  /** Ends the session after a failure, without confirming any further offset. */
-  void abort(Exception failure);
-
-  /** Confirms the stored offset, and ends the session. */
+  /** Records what Kafka has acknowledged, and ends the session. */
   @Override
   void close();
 }

@@ -19,6 +19,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * @param storedOffset returns the offset that Connect has stored, or {@link Position#NONE} if no
  *     offset is stored
  * @param threads creates an executor with one thread, which has the given name
+ * @param hasTransactionalProducer whether the producer's settings show that it uses transactions
  * @param parking the rules and counters that the task uses when it parks an event; null unless the
  *     connector is configured with {@code on.violation=park}
  */
@@ -30,4 +31,15 @@ record TaskServices(
     SendGate gate,
     Progress progress,
     ReaderLock lock,
-    @Nullable Parking parking) {}
+    boolean hasTransactionalProducer,
+    @Nullable Parking parking) {
+
+  /** Whether the worker sends in transactions, whatever the connector's settings ask for. */
+  boolean usesTransactions() {
+    return hasTransactionalProducer || config.requiresExactlyOnce() || gate.isTransactional();
+  }
+
+  ExecutorService thread(String job) {
+    return threads.apply("outbox-%s-%s".formatted(job, config.slot()));
+  }
+}

@@ -3,7 +3,6 @@ package org.outboxconnect.connect.internal.cdc.change;
 import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.connect.internal.delivery.gate.EventInspector.sizeOf;
 
-import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Headers;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -19,27 +18,17 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /**
- * The record of an outbox's row, whether it comes from the slot, the table or the held events. Its
- * value is a change event in Debezium's format, as the SMTs expect it, unless {@link
- * FinishedRecords} has done their work. What the relay itself needs is computed once, before any
- * SMT can change the row. No SMT has validated the row yet, so a column can be missing or
- * malformed.
+ * The record of an outbox's row, whether it comes from the slot or the table. Its value is a change
+ * event in Debezium's format, as the SMTs expect it, unless {@link FinishedRecords} has done their
+ * work. What the relay itself needs is computed once, before any SMT can change the row. No SMT has
+ * validated the row yet, so a column can be missing or malformed.
  */
 public final class CdcEvent extends SourceRecord {
 
-  /** Where the relay has read the row. */
-  public enum Source {
-    SLOT,
-    TABLE,
-    HELD
-  }
-
-  private final Source source;
   private final String outbox;
   private final @Nullable OutboxRow row;
   private final Headers notes;
   private final @Nullable RowKey rowKey;
-  private final boolean isTransient;
   private final PayloadFormat format;
   private final boolean isCarried;
   private final String destination;
@@ -64,11 +53,11 @@ public final class CdcEvent extends SourceRecord {
   final long expiry;
 
   /** Creates the event of a change event. */
-  CdcEvent(SourceRecord change, String outbox, Source source, EventSettings settings) {
+  CdcEvent(SourceRecord change, String outbox, @Nullable RowKey key, EventSettings settings) {
     this(
         change,
         outbox,
-        source,
+        key,
         settings.tables.insertedBy(change).orElse(null),
         EventColumns.of(change.value(), settings),
         change.headers(),
@@ -76,21 +65,14 @@ public final class CdcEvent extends SourceRecord {
   }
 
   /** Creates the event of a finished record, to which the caller then adds the headers. */
-  CdcEvent(SourceRecord finished, StoredRow row, EventSettings settings) {
-    this(
-        finished,
-        row.table().outbox(),
-        Source.TABLE,
-        row,
-        row.columns(),
-        new ConnectHeaders(),
-        settings);
+  CdcEvent(SourceRecord finished, StoredRow row, RowKey key, EventSettings settings) {
+    this(finished, row.table().outbox(), key, row, row.columns(), new ConnectHeaders(), settings);
   }
 
   private CdcEvent(
       SourceRecord record,
       String outbox,
-      Source source,
+      @Nullable RowKey key,
       @Nullable OutboxRow row,
       EventColumns columns,
       Headers notes,
@@ -106,7 +88,7 @@ public final class CdcEvent extends SourceRecord {
         record.value(),
         record.timestamp(),
         record.headers());
-    this.source = source;
+    this.rowKey = key;
     this.outbox = outbox;
     this.row = row;
     this.notes = notes;
@@ -114,13 +96,6 @@ public final class CdcEvent extends SourceRecord {
     this.aggregateType = columns.aggregateType();
     this.aggregateId = columns.aggregateId();
     this.keyColumn = columns.key();
-    this.isTransient = columns.isTransient();
-    Long position = columns.position();
-    this.rowKey =
-        source != Source.HELD && id instanceof String uuid && position != null
-            ? new RowKey(outbox, position, uuid)
-            : null;
-
     Object payload = columns.payload();
     this.format = HeaderSet.formatOf(columns.headers());
     this.isCarried = format == PayloadFormat.JSON || settings.carriesBytes;
@@ -172,20 +147,9 @@ public final class CdcEvent extends SourceRecord {
     return requireNonNull(row);
   }
 
-  /** All columns of the inserted row, as Debezium's change event has them. */
-  public Struct columns() {
-    return row instanceof StoredRow stored
-        ? stored.toStruct()
-        : ((Struct) value()).getStruct("after");
-  }
-
   /** The headers that the record has before those of its row are added. */
   public Headers notes() {
     return notes;
-  }
-
-  public Source source() {
-    return source;
   }
 
   /** The row's table, as {@code schema.table}. */
@@ -197,18 +161,9 @@ public final class CdcEvent extends SourceRecord {
     return String.valueOf(aggregateId);
   }
 
-  /**
-   * Identifies the row. It is null for a held event, which no longer depends on its row. It is also
-   * null if the publication leaves out the column {@code position}. The relay then does not settle
-   * the row, because it could mistake a later row for it.
-   */
-  public @Nullable RowKey rowKey() {
-    return rowKey;
-  }
-
-  /** Whether the row stays until the relay deletes it. Such a row is delivered if it is gone. */
-  public boolean isTransient() {
-    return isTransient;
+  /** Identifies the row, of an event of the full installation. */
+  public RowKey rowKey() {
+    return requireNonNull(rowKey);
   }
 
   /** The topic to which the SMTs are expected to route the event. */

@@ -1,9 +1,10 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
@@ -57,7 +58,6 @@ public final class ChangeEvents {
       String schema,
       String name,
       String outbox,
-      List<ColumnType> types,
       String topic,
       Schema envelope,
       StoredRow.Layout layout) {}
@@ -93,16 +93,11 @@ public final class ChangeEvents {
       throw new Problem.Blocked(problems.get(0));
     }
     Map<String, Schema> schemas = new LinkedHashMap<>();
-    types.forEach((column, type) ->
-        schemas.put(column, columns.getOrDefault(column, Column.UNKNOWN).schema(type)));
-    return table(schema, name, List.copyOf(types.values()), schemas);
-  }
-
-  public Table table(
-      String schema, String name, List<ColumnType> types, Map<String, Schema> columns) {
+    types.forEach(
+        (column, type) -> schemas.put(column, requireNonNull(columns.get(column)).schema(type)));
     String topic = String.join(".", topicPrefix, schema, name).replaceAll("[^\\w.-]", "_");
     SchemaBuilder fields = SchemaBuilder.struct().name(topic + ".Value").optional();
-    columns.forEach(fields::field);
+    schemas.forEach(fields::field);
     Schema row = fields.build();
     Schema envelope =
         SchemaBuilder.struct()
@@ -114,24 +109,39 @@ public final class ChangeEvents {
             .field("op", Schema.STRING_SCHEMA)
             .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
             .build();
-    return new Table(
-        schema, name, schema + "." + name, types, topic, envelope, new StoredRow.Layout(row));
+    return new Table(schema, name, schema + "." + name, topic, envelope, new StoredRow.Layout(row));
   }
 
   /** Returns the event of a change that the slot has streamed from this outbox. */
   public CdcEvent event(SourceRecord change, String outbox) {
-    return new CdcEvent(change, outbox, CdcEvent.Source.SLOT, settings);
+    return new CdcEvent(change, outbox, null, settings);
   }
 
-  /**
-   * Creates the event of a row that was read from its table or from the held events. The row has no
-   * position in the slot's stream, so its offset is the position of the previous record.
-   */
-  public CdcEvent storedRow(
-      Table table, @Nullable Object[] values, Position previous, CdcEvent.Source from) {
+  /** Returns the event of a row whose content the slot has supplied. */
+  public CdcEvent event(SourceRecord change, String outbox, RowKey key) {
+    return new CdcEvent(withOffset(change, partition, new RunOffset()), outbox, key, settings);
+  }
+
+  public static SourceRecord withOffset(
+      SourceRecord change, Map<String, ?> partition, Map<String, ?> offset) {
+    return new SourceRecord(
+        partition,
+        offset,
+        change.topic(),
+        change.kafkaPartition(),
+        change.keySchema(),
+        change.key(),
+        change.valueSchema(),
+        change.value(),
+        change.timestamp(),
+        change.headers());
+  }
+
+  /** Creates the event of a row whose content was read from its table. */
+  public CdcEvent storedRow(Table table, @Nullable Object[] values, RowKey key) {
     StoredRow row = new StoredRow(table, values);
-    if (finished != null && from == CdcEvent.Source.TABLE) {
-      CdcEvent event = finished.eventOf(row, previous);
+    if (finished != null) {
+      CdcEvent event = finished.eventOf(row, key);
       if (event != null) {
         return event;
       }
@@ -152,8 +162,8 @@ public final class ChangeEvents {
             .put("source", source)
             .put("ts_ms", millis);
     SourceRecord insert =
-        new SourceRecord(partition, previous, table.topic, table.envelope, change);
-    return new CdcEvent(insert, table.outbox, from, settings);
+        new SourceRecord(partition, new RunOffset(), table.topic, table.envelope, change);
+    return new CdcEvent(insert, table.outbox, key, settings);
   }
 
   @SuppressWarnings(
@@ -163,70 +173,15 @@ public final class ChangeEvents {
   }
 
   /** Creates a heartbeat record in the form of Debezium's own. */
-  public SourceRecord heartbeat(Position position) {
+  public SourceRecord heartbeat(Map<String, ?> offset) {
     return new SourceRecord(
         partition,
-        position,
+        offset,
         heartbeatTopic,
         0,
         HEARTBEAT_KEY,
         new Struct(HEARTBEAT_KEY).put("serverName", topicPrefix),
         HEARTBEAT_VALUE,
         new Struct(HEARTBEAT_VALUE).put("ts_ms", System.currentTimeMillis()));
-  }
-
-  /**
-   * Restores the column definitions in an envelope, which is the Connect schema of a change event.
-   * If Debezium cannot find a table, for example because the table was dropped, it makes every
-   * column optional. For such an envelope, this method returns a copy with the usual column
-   * definitions of an outbox table. If Debezium has found the table, the envelope is returned
-   * unchanged.
-   */
-  public static Schema withOutboxColumns(Schema envelope) {
-    Schema row = envelope.field("after").schema();
-    if (row.field("id") == null || !row.field("id").schema().isOptional()) {
-      return envelope;
-    }
-    SchemaBuilder fields = SchemaBuilder.struct().name(row.name()).optional();
-    for (Field field : row.fields()) {
-      Column column = Column.OF_AN_OUTBOX.get(field.name());
-      ColumnType type = ColumnType.of(field.schema());
-      fields.field(
-          field.name(),
-          column == null || type == ColumnType.OTHER ? field.schema() : column.schema(type));
-    }
-    Schema restored = fields.build();
-    SchemaBuilder changed =
-        SchemaBuilder.struct().name(envelope.name()).version(envelope.version());
-    envelope
-        .fields()
-        .forEach(f -> changed.field(f.name(), f.schema().equals(row) ? restored : f.schema()));
-    return changed.build();
-  }
-
-  /**
-   * Returns a copy of an insert's record. The value of the copy has the schema {@code envelope},
-   * which is a result of {@link #withOutboxColumns}.
-   */
-  public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
-    return insert.newRecord(
-        insert.topic(),
-        insert.kafkaPartition(),
-        insert.keySchema(),
-        insert.key(),
-        envelope,
-        copy((Struct) insert.value(), envelope),
-        insert.timestamp());
-  }
-
-  private static Struct copy(Struct original, Schema schema) {
-    Struct copy = new CheckedStruct(schema);
-    for (Field field : schema.fields()) {
-      Object value = original.getWithoutDefault(field.name());
-      if (value != null) {
-        copy.put(field, value instanceof Struct inner ? copy(inner, field.schema()) : value);
-      }
-    }
-    return copy;
   }
 }

@@ -1,6 +1,5 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
-import java.util.Map;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
@@ -21,25 +20,6 @@ import org.jspecify.annotations.Nullable;
 public record Column(boolean isRequired, @Nullable String defaultSql, int modifier) {
 
   private static final int MICROSECOND_DIGITS = 6;
-
-  public static final Column UNKNOWN = new Column(false, null, -1);
-
-  private static final Column REQUIRED = new Column(true, null, -1);
-
-  /**
-   * The usual columns of an outbox table, by name. They are used when the real definition cannot be
-   * looked up, because the table was renamed or dropped.
-   */
-  public static final Map<String, Column> OF_AN_OUTBOX =
-      Map.of(
-          "id", REQUIRED,
-          "aggregate_type", REQUIRED,
-          "aggregate_id", REQUIRED,
-          "event_type", REQUIRED,
-          "payload", REQUIRED,
-          "headers", new Column(true, "'{}'::jsonb", -1),
-          "created_at", new Column(true, "now()", -1),
-          "position", REQUIRED);
 
   public Schema schema(ColumnType type) {
     SchemaBuilder schema = type.schema();

@@ -1,9 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.HexFormat;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -36,9 +34,6 @@ public enum ColumnType {
 
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
   private static final String UTC = "+00";
-
-  /** The byte that precedes the text of a binary {@code jsonb} value, but not of {@code json}. */
-  private static final byte JSONB_VERSION = 1;
 
   private static final Pattern QUOTED = Pattern.compile("'((?:[^']++|'')*+)'");
   private static final Pattern COMPUTED =
@@ -83,7 +78,9 @@ public enum ColumnType {
         case JSON -> isComputed ? "{}" : literal;
         case TIMESTAMPTZ -> isoTime(isComputed ? "1970-01-01 00:00:00" + UTC : literal);
         case BOOLEAN -> Boolean.valueOf(literal);
-        case SMALLINT, INTEGER, BIGINT -> parse(isComputed ? "0" : literal);
+        case SMALLINT -> Short.valueOf(isComputed ? "0" : literal);
+        case INTEGER -> Integer.valueOf(isComputed ? "0" : literal);
+        case BIGINT -> Long.valueOf(isComputed ? "0" : literal);
         case BYTEA, OTHER -> null;
       };
     } catch (NumberFormatException notALiteral) {
@@ -119,36 +116,6 @@ public enum ColumnType {
   }
 
   /**
-   * Converts a value from PostgreSQL's text form. The text must come from a database session that
-   * uses the time zone UTC and prints {@code bytea} in hexadecimal.
-   */
-  public Object parse(String text) {
-    return switch (this) {
-      case TEXT, UUID, JSON, OTHER -> text;
-      case TIMESTAMPTZ -> isoTime(text);
-      case BOOLEAN -> text.equals("t");
-      case SMALLINT -> Short.valueOf(text);
-      case INTEGER -> Integer.valueOf(text);
-      case BIGINT -> Long.valueOf(text);
-      case BYTEA -> HexFormat.of().parseHex(text, 2, text.length());
-    };
-  }
-
-  /** Converts a value to text. {@link #parse} converts that text back to the same value. */
-  public static String textOf(Object value) {
-    if (value instanceof ByteBuffer buffer) {
-      byte[] bytes = new byte[buffer.remaining()];
-      buffer.duplicate().get(bytes);
-      return textOf(bytes);
-    } else if (value instanceof Boolean truth) {
-      return truth ? "t" : "f";
-    }
-    return value instanceof byte[] bytes
-        ? "\\x" + HexFormat.of().formatHex(bytes)
-        : value.toString();
-  }
-
-  /**
    * Converts PostgreSQL's text of a timestamp to ISO 8601. Infinity and years outside 1 to 9999
    * stay as they are, and the SMT {@code OutboxGuard} later rejects them.
    */
@@ -165,34 +132,23 @@ public enum ColumnType {
 
   /** Whether a query must convert the column to text for {@link #read}. */
   public boolean isReadAsText() {
-    return this == TIMESTAMPTZ || this == OTHER;
+    return this == UUID || this == JSON || this == TIMESTAMPTZ || this == OTHER;
   }
 
-  /** Reads the next column from a row of a binary {@code COPY}. */
-  public @Nullable Object read(ByteBuffer row) {
-    int length = row.getInt();
-    if (length < 0) {
+  /** Reads a column, in a session that uses the time zone UTC. */
+  public @Nullable Object read(ResultSet row, int column) throws SQLException {
+    Object value =
+        switch (this) {
+          case TEXT, UUID, JSON, TIMESTAMPTZ, OTHER -> row.getString(column);
+          case BOOLEAN -> row.getBoolean(column);
+          case SMALLINT -> row.getShort(column);
+          case INTEGER -> row.getInt(column);
+          case BIGINT -> row.getLong(column);
+          case BYTEA -> row.getBytes(column);
+        };
+    if (row.wasNull()) {
       return null;
     }
-    int start = row.position();
-    int end = start + length;
-    row.position(end);
-    return switch (this) {
-      case TEXT, OTHER -> text(row, start, end);
-      case JSON -> text(row, row.get(start) == JSONB_VERSION ? start + 1 : start, end);
-      case UUID ->
-          new java.util.UUID(row.getLong(start), row.getLong(start + Long.BYTES)).toString();
-      case TIMESTAMPTZ -> isoTime(text(row, start, end));
-      case BOOLEAN -> row.get(start) != 0;
-      case SMALLINT -> row.getShort(start);
-      case INTEGER -> row.getInt(start);
-      case BIGINT -> row.getLong(start);
-      case BYTEA ->
-          Arrays.copyOfRange(row.array(), row.arrayOffset() + start, row.arrayOffset() + end);
-    };
-  }
-
-  private static String text(ByteBuffer row, int start, int end) {
-    return new String(row.array(), row.arrayOffset() + start, end - start, StandardCharsets.UTF_8);
+    return this == TIMESTAMPTZ ? isoTime((String) value) : value;
   }
 }

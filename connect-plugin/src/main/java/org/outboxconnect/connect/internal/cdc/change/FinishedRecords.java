@@ -55,7 +55,7 @@ final class FinishedRecords {
    * Returns a row's finished event, or null if the row needs the SMTs. They fill in a column's
    * default, and they count and log invalid trace headers.
    */
-  @Nullable CdcEvent eventOf(StoredRow row, Position previous) {
+  @Nullable CdcEvent eventOf(StoredRow row, RowKey key) {
     if (!row.table().layout().isStandard || row.hasNull()) {
       return null;
     }
@@ -74,7 +74,7 @@ final class FinishedRecords {
     SourceRecord record =
         new SourceRecord(
             partition,
-            previous,
+            new RunOffset(),
             topic,
             null,
             Schema.STRING_SCHEMA,
@@ -82,7 +82,7 @@ final class FinishedRecords {
             Schema.STRING_SCHEMA,
             row.text(Column.PAYLOAD),
             System.currentTimeMillis());
-    CdcEvent event = new CdcEvent(record, row, settings);
+    CdcEvent event = new CdcEvent(record, row, key, settings);
     Headers headers = new RecordHeaders(event.notes()).addTo(event.headers(), derived);
     headers.addString(HeaderNames.ID, requireNonNullElse(derived.adoptedId(), row.id()));
     return event;

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the slot's stream. A change is an inserted row. In the one-table
- * setup, a position can also be {@linkplain #idle idle}, which means that it lies between
- * transactions.
+ * The position of a change in the slot's stream. A change is an inserted row. A position can also
+ * be {@linkplain #idle idle}, which means that it lies between transactions.
  *
  * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's
  * entries are created only on demand, because Connect reads the offsets of only a few records. When
@@ -38,7 +37,6 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String SESSION = "outbox_session";
   private static final String DEBEZIUM_ROW = "lsn_events_processed";
   private static final String OWN_ROW = "outbox_row";
-  private static final String LAST_HELD = "outbox_held.";
   private static final String EVENT_TRANSACTION = "outbox_event_tx";
   private static final String EVENT_MICROS = "outbox_event_usec";
   private static final String EVENT_COMMIT_LSN = "outbox_event_lsn_commit";
@@ -75,7 +73,6 @@ public final class Position extends AbstractMap<String, Object> {
   private final long rows;
 
   private final @Nullable Origin origin;
-  private volatile Map<String, Long> lastHeld = Map.of();
   private volatile Map<String, Long> gap = Map.of();
   private volatile @Nullable Set<Map.Entry<String, Object>> entries;
 
@@ -106,8 +103,8 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Returns the position of a heartbeat in the one-table setup, which lies at the origin's start.
-   * Debezium reads its offset as the end of a transaction.
+   * Returns the position of a heartbeat, which lies at the origin's start. Debezium reads its
+   * offset as the end of a transaction.
    *
    * @param micros a time before which every committed event has been streamed
    * @param lastEvent the last event before the position, or {@link #NONE}
@@ -122,6 +119,11 @@ public final class Position extends AbstractMap<String, Object> {
     offset.put(EVENT_MICROS, lastEvent.commitMicros());
     offset.put(EVENT_COMMIT_LSN, lastEvent.commitLsn());
     return new Position(offset, transactionOf(offset), origin.startLsn, "COMMIT", 0, origin);
+  }
+
+  /** Returns an idle position that follows every event before an LSN and a time. */
+  public static Position after(long lsn, long micros, CdcConfig config) {
+    return idle(new Origin(source(config), "", lsn), micros, NONE);
   }
 
   /** Whether {@link #idle} has created the position, so that it names no transaction of its own. */
@@ -157,19 +159,6 @@ public final class Position extends AbstractMap<String, Object> {
     return new Position(offset, within, changeLsn, changeType, row, reader);
   }
 
-  /** Returns a position that has no transaction, and so covers no change. */
-  public static Position at(long lsn, long micros, Origin reader) {
-    return NONE.next(Map.of(LSN, lsn, "lsn_proc", lsn, TYPE, INSERT, MICROS, micros), reader);
-  }
-
-  /**
-   * Returns a copy of this position with the given origin. The origin affects the LSN that is
-   * confirmed to the slot: the copy's {@link #commitLsn} is at least the origin's start LSN.
-   */
-  public Position from(Origin reader) {
-    return new Position(given, transaction, lsn, type, rows, reader);
-  }
-
   private static Transaction transactionOf(Map<String, ?> offset) {
     return new Transaction(
         number(offset, TRANSACTION), number(offset, MICROS), number(offset, COMMIT_LSN));
@@ -203,9 +192,9 @@ public final class Position extends AbstractMap<String, Object> {
     return transaction.commitMicros;
   }
 
-  /** Identifies the change with a string that is the same whenever the slot redelivers it. */
-  public String identity() {
-    return transaction.id + "/" + lsn + "/" + rows;
+  /** The change's number among the rows that share its LSN, or 0 if that is unknown. */
+  public long row() {
+    return rows;
   }
 
   /**
@@ -233,23 +222,6 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Adds a note to the offset that identifies the last held event. A held event is one that the
-   * relay has stored in {@code outbox_held} instead of sending it. Call this method before Connect
-   * gets the record.
-   *
-   * <p>A session that resumes at this offset skips all earlier events in the slot, including those
-   * that were held. That is safe only if {@code outbox_held} still contains the held events. A
-   * restore of the database can have removed them, and the note lets the session detect that.
-   *
-   * @param byInstallation the sequence number of the last held event, for each installation (a
-   *     schema in which the outbox migrations ran)
-   */
-  public void relyOnHeld(Map<String, Long> byInstallation) {
-    lastHeld = byInstallation;
-    entries = null;
-  }
-
-  /**
    * Adds the entries of a possible gap to the offset. Call this method before Connect gets the
    * record.
    */
@@ -261,11 +233,6 @@ public final class Position extends AbstractMap<String, Object> {
   /** Whether this change belongs to the same transaction as the other. */
   public boolean sharesTransactionWith(Position other) {
     return isIn(other.transaction);
-  }
-
-  /** The sequence number that {@link #relyOnHeld} has noted for an installation, or 0. */
-  public long lastHeld(String installation) {
-    return number(this, LAST_HELD + installation);
   }
 
   /** Whether the offset is that of a logical decoding message, which the connector omits. */
@@ -288,11 +255,6 @@ public final class Position extends AbstractMap<String, Object> {
 
   public boolean isFromSession(String session) {
     return session.equals(get(SESSION));
-  }
-
-  /** Like {@link #isFromSession}, but only for a position that a stream has created, and faster. */
-  public boolean isReadBy(String session) {
-    return origin != null && origin.session.equals(session);
   }
 
   public static String source(CdcConfig config) {
@@ -331,7 +293,6 @@ public final class Position extends AbstractMap<String, Object> {
     if (rows > 0) {
       offset.put(OWN_ROW, rows);
     }
-    lastHeld.forEach((installation, sequence) -> offset.put(LAST_HELD + installation, sequence));
     offset.putAll(gap);
     return offset;
   }

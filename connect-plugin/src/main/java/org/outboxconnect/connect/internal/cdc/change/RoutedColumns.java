@@ -1,10 +1,10 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -23,11 +23,22 @@ public final class RoutedColumns {
           "table.field.event.key",
           "table.field.event.payload");
 
+  private static final List<String> OF_AN_EVENT =
+      List.of(
+          "id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers", "position");
+
   private RoutedColumns() {}
 
-  /** Returns the names of the routed columns. */
-  public static Set<String> names(CdcConfig config) {
-    return routed(config).stream().map(Routed::column).collect(Collectors.toSet());
+  /** Returns the names of the columns without which the connector cannot make a row's record. */
+  public static Set<String> neededBy(CdcConfig config) {
+    Set<String> needed = new HashSet<>(OF_AN_EVENT);
+    routed(config).forEach(routed -> needed.add(routed.column));
+    if (new ConnectorModel(config.given())
+        .transforms().stream()
+            .anyMatch(smt -> Boolean.parseBoolean(smt.setting("created.at.header", "")))) {
+      needed.add("created_at");
+    }
+    return needed;
   }
 
   /** Returns a problem for each routed column that the connector cannot convert. */

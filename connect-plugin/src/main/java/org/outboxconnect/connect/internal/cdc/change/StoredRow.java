@@ -16,8 +16,6 @@ final class StoredRow implements OutboxRow {
   /** Where a table has the columns of an event. It spares each row the search by name. */
   static final class Layout {
     private final int[] places;
-    private final int position;
-    private final int isTransient;
 
     /**
      * Whether the table has all these columns, with a UUID as its ID, and text in the others. Only
@@ -31,13 +29,8 @@ final class StoredRow implements OutboxRow {
               .<@Nullable Field>map(each -> row.field(each.toString()))
               .toList();
       this.places = fields.stream().mapToInt(Layout::placeOf).toArray();
-      this.position = placeOf(row.field("position"));
-      this.isTransient = placeOf(row.field("transient"));
       this.isStandard =
-          position >= 0
-              && isTransient >= 0
-              && Stream.of(Column.values())
-                  .allMatch(each -> isUsable(each, row.field(each.toString())))
+          Stream.of(Column.values()).allMatch(each -> isUsable(each, row.field(each.toString())))
               && ColumnType.of(row.field("id").schema()) == ColumnType.UUID;
     }
 
@@ -101,9 +94,7 @@ final class StoredRow implements OutboxRow {
         text(Column.PAYLOAD),
         text(Column.HEADERS),
         aggregate,
-        type,
-        values[table.layout().position] instanceof Long position ? position : null,
-        Boolean.TRUE.equals(values[table.layout().isTransient]));
+        type);
   }
 
   @Override

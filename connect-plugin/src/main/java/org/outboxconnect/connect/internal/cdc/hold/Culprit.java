@@ -2,11 +2,12 @@ package org.outboxconnect.connect.internal.cdc.hold;
 
 import java.sql.SQLException;
 import java.util.List;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
  * The reason for parking an event that has caused a task to fail. To <i>park</i> an event is to
- * store it in the table {@code outbox_held} for a later retry, so that the task can continue past
+ * list it in the table {@code outbox_held} for a later retry, so that the task can continue past
  * it.
  *
  * @param reason the text that operators see
@@ -41,12 +42,12 @@ public record Culprit(String reason, boolean mayConcernTopic) {
         reason, "sending it failed with %s. [Hint: see outboxctl parked list]".formatted(reason));
   }
 
-  /** Parks the event that has this sequence number in the table {@code outbox_held}. */
-  void recordIn(HeldStore store, long sequence, String topic) throws SQLException {
+  /** Parks an event that is listed in {@code outbox_held}. */
+  void recordIn(HeldStore store, RowKey key, String topic) throws SQLException {
     if (mayConcernTopic) {
-      store.parkRefused(sequence, topic, reason);
+      store.parkRefused(key, topic, reason);
     } else {
-      store.update(List.of(new HeldStore.Update(sequence, topic, hold().reason())));
+      store.update(List.of(new HeldStore.Update(key, topic, hold().reason())));
     }
   }
 }

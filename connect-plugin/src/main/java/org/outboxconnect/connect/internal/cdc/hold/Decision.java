@@ -6,8 +6,8 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.records.internal.guard.Violation;
 
 /**
- * The decision whether an event is sent now or held. To hold an event is to store it in a table,
- * from which the relay sends it later.
+ * The decision whether an event is sent now or held. To hold an event is to list its row, so that
+ * the relay sends it later.
  */
 sealed interface Decision {
 

@@ -36,11 +36,8 @@ final class HeldTable {
   /** The filter says nothing about the aggregates whose hashes exceed this one. */
   private long loadedUntil;
 
-  long lastSequence;
-
   HeldTable(HeldStore store) throws SQLException {
     this.store = store;
-    this.lastSequence = store.lastSequence();
     loadAggregates();
   }
 
@@ -120,11 +117,8 @@ final class HeldTable {
     return changes;
   }
 
-  /** Stores the rows, and returns the sequence number of the first. */
-  long append(List<HeldStore.NewRow> rows) throws SQLException {
+  void add(List<HeldStore.NewRow> rows) throws SQLException {
     rows.forEach(row -> remember(row.aggregate()));
-    long first = store.append(rows);
-    lastSequence = first + rows.size() - 1;
-    return first;
+    store.add(rows);
   }
 }

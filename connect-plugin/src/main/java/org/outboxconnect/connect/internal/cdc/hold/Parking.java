@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.outboxconnect.contract.internal.Hinted;
@@ -17,9 +18,8 @@ import org.slf4j.LoggerFactory;
  * rules that decide whether an event can be sent, the counters, and what has been logged.
  *
  * <p>With this setting, the task <i>holds</i> an event that it cannot send yet, which means that it
- * stores the event in the table {@code outbox_held}. A held event is <i>parked</i> if it cannot be
- * sent at all until the cause has been fixed. To <i>release</i> a held event is to send it from
- * that table.
+ * lists the event in the table {@code outbox_held}. A held event is <i>parked</i> if it cannot be
+ * sent at all until the cause has been fixed. To <i>release</i> a held event is to send it.
  */
 public final class Parking {
 
@@ -37,28 +37,14 @@ public final class Parking {
    * For each installation, the released events that have been sent but not deleted. A session can
    * fail before Kafka has acknowledged them, so the next session deletes them.
    */
-  final Map<String, List<Release.Sent>> undeleted = new HashMap<>();
+  final Map<String, List<RowKey>> undeleted = new HashMap<>();
 
   private final Set<String> logged = new HashSet<>();
-  private long omitted;
 
   public Parking(Triage triage, Delivery delivery, Counters counters) {
     this.delivery = delivery;
     this.triage = triage;
     this.counters = counters;
-  }
-
-  /**
-   * Logs that the task omits an event that the slot has redelivered. The event is omitted because
-   * an operator has discarded it, or because a retry has already delivered it. Call it on the
-   * task's thread.
-   */
-  void reportOmitted(String eventId) {
-    if (omitted++ < MAX_LOGGED) {
-      LOG.info(
-          "Omitting event [{}], which the slot repeats although an operator has discarded it, or its retry was delivered",
-          eventId);
-    }
   }
 
   /**

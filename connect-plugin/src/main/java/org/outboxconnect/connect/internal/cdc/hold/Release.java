@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,16 +13,16 @@ import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.pending.Reader;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Sends those events of a {@link HeldTable} that no longer have to wait. That table, {@code
- * outbox_held}, stores the parked and held events of the CDC relay. A <i>parked</i> event is one
- * that the relay could not send. A <i>held</i> event waits behind a parked event, or for its topic
- * to become available.
+ * outbox_held}, lists the rows that the CDC relay could not send when it read them.
  *
  * <p>This class works in passes. A <i>pass</i> reads the table once, in order, one page of rows at
  * a time. A pass starts only when something has changed, for example when an operator has retried
@@ -30,38 +32,19 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * When Kafka has acknowledged a page, the rows of the sent events are deleted, and only then is the
  * next page read. So if a row of an earlier page is still in the table, its event could not be
  * sent, and the later events of the same aggregate have to wait too.
- *
- * <p>A <i>session</i> is one connection of the task to the slot. Each session has its own instances
- * of this class.
  */
 final class Release {
 
-  private enum Pass {
-    NONE,
-    READING,
-    /**
-     * The last page has been read. The pass ends when the rows of that page's sent events are
-     * deleted.
-     */
-    AT_LAST_PAGE
-  }
-
-  /** Keeps a malformed logical decoding message parked. Only an earlier release has stored one. */
-  private static final Decision.Hold MALFORMED_MESSAGE = Decision.park("message", "");
-
-  record Sent(long sequence, HeldStore.Columns stored, CdcEvent record) {}
+  private static final RowKey START = new RowKey(0, Long.MIN_VALUE, "");
 
   final HeldTable table;
   private final String installation;
-  private final HeldColumns columns;
+  private final Reader reader;
   private final Parking parking;
   private final Retries retries;
 
-  /**
-   * The state of the current pass. Each session begins with a pass, because the reasons for holding
-   * events may have disappeared before the session began.
-   */
-  private Pass pass = Pass.READING;
+  /** The last event that the current pass has examined, or null between passes. */
+  private @Nullable RowKey cursor;
 
   /**
    * The topics for which this pass has already recorded that a partition is unavailable. The pass
@@ -71,62 +54,87 @@ final class Release {
 
   private boolean isFirstPass = true;
   private boolean hasDeferred;
-  private long cursor;
-  private List<Sent> inFlight = List.of();
+  private List<CdcEvent> inFlight = List.of();
 
   /** Whether the page in flight is the automatic retry of a parked event. */
   private boolean isRetry;
 
-  Release(
-      String installation, HeldTable table, HeldColumns columns, Parking parking, Ticker ticker) {
+  Release(String installation, HeldTable table, Reader reader, Parking parking, Ticker ticker) {
     this.installation = installation;
-    this.retries = new Retries(table.store, columns, parking, ticker);
+    this.retries = new Retries(table.store, reader, parking, ticker);
     this.table = table;
-    this.columns = columns;
+    this.reader = reader;
     this.parking = parking;
   }
 
   void startPass() {
-    pass = Pass.READING;
-    cursor = 0;
+    cursor = table.isEmpty() ? null : START;
     explainedTopics.clear();
   }
 
   boolean isInPass() {
-    return pass != Pass.NONE;
+    return cursor != null;
   }
 
   /**
    * Returns the events of the next page that can be sent, and records in the table why the other
    * events cannot be sent.
    */
-  List<SourceRecord> nextPage(Position offset) throws SQLException {
-    if (cursor == 0) {
+  List<SourceRecord> nextPage() throws SQLException {
+    if (START.equals(cursor)) {
       retries.reload();
     }
-    List<HeldStore.Row> page = table.store.page(cursor);
+    List<HeldStore.Entry> entries = table.store.page(requireNonNull(cursor));
+    if (entries.isEmpty()) {
+      endPass();
+      return List.of();
+    }
+    List<RowKey> free =
+        entries.stream().filter(HeldStore.Entry::isFree).map(HeldStore.Entry::key).toList();
+    if (free.isEmpty()) {
+      cursor = entries.get(entries.size() - 1).key();
+      return List.of();
+    }
+    Optional<PendingStore.Page> rows = reader.readHeld(free);
+    if (rows.isEmpty()) {
+      // Another pass begins when the reader has caught up with this outbox.
+      cursor = new RowKey(free.get(0).outbox(), Long.MAX_VALUE, "");
+      return List.of();
+    }
+    inFlight = choose(entries, rows.get());
+    isRetry = false;
+    return List.copyOf(inFlight);
+  }
+
+  private List<CdcEvent> choose(List<HeldStore.Entry> entries, PendingStore.Page rows)
+      throws SQLException {
+    Map<RowKey, @Nullable CdcEvent> events = new HashMap<>();
+    rows.rows().forEach(row -> events.put(row.key(), row.event()));
     Set<Long> waitingAggregates = new HashSet<>();
     List<HeldStore.Update> updates = new ArrayList<>();
-    List<Sent> sent = new ArrayList<>();
-    for (HeldStore.Row row : page) {
-      cursor = row.sequence();
-      Optional<Sent> sendable =
-          waitingAggregates.contains(row.aggregate())
-              ? Optional.empty()
-              : check(row, offset, updates);
-      sendable.ifPresentOrElse(sent::add, () -> waitingAggregates.add(row.aggregate()));
+    List<RowKey> gone = new ArrayList<>();
+    List<CdcEvent> sendable = new ArrayList<>();
+    for (HeldStore.Entry entry : entries) {
+      if (entry.key().position() > rows.until()) {
+        break;
+      }
+      cursor = entry.key();
+      CdcEvent event = events.get(entry.key());
+      if (entry.isFree() && event == null) {
+        gone.add(entry.key());
+      } else if (event != null
+          && entry.isFree()
+          && !waitingAggregates.contains(entry.aggregate())
+          && maySend(event, entry, updates)) {
+        noteIfRetried(event, entry);
+        sendable.add(event);
+      } else {
+        waitingAggregates.add(entry.aggregate());
+      }
     }
     table.store.update(updates);
-    noteRetried(sent);
-    if (page.isEmpty() || page.get(page.size() - 1).isLast()) {
-      pass = Pass.AT_LAST_PAGE;
-    }
-    inFlight = sent;
-    isRetry = false;
-    if (sent.isEmpty()) {
-      endPassIfAtLastPage();
-    }
-    return sent.stream().<SourceRecord>map(Sent::record).toList();
+    table.store.delete(gone);
+    return sendable;
   }
 
   /**
@@ -138,19 +146,14 @@ final class Release {
    * the event as seen during the trial run. When an operator retries the event, that SMT could drop
    * it as a duplicate.
    *
-   * <p>This method therefore reports the page's retried events to {@code Delivery}, which
-   * supervises the task's sending. If an SMT drops a reported event, the task parks the event, so
-   * that the event is not lost.
+   * <p>This method therefore reports a retried event to {@code Delivery}, which supervises the
+   * task's sending. If an SMT drops a reported event, the task parks the event, so that the event
+   * is not lost.
    */
-  private void noteRetried(List<Sent> page) throws SQLException {
-    if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
-      return;
+  private void noteIfRetried(CdcEvent event, HeldStore.Entry entry) {
+    if (entry.isRefused() && parking.delivery.hasForeignSmts()) {
+      parking.delivery.noteProbed(event);
     }
-    Set<Long> retried =
-        Set.copyOf(table.store.retried(page.get(0).sequence, page.get(page.size() - 1).sequence));
-    page.stream()
-        .filter(sent -> retried.contains(sent.sequence))
-        .forEach(sent -> parking.delivery.noteProbed(sent.record));
   }
 
   /**
@@ -158,60 +161,38 @@ final class Release {
    * passed a trial run on a copy of the SMTs. The returned event is in flight as a page of its own.
    * Call this method between two passes.
    */
-  List<SourceRecord> nextRetry(Position offset) throws SQLException {
-    inFlight = retries.next(offset).stream().toList();
+  List<SourceRecord> nextRetry() throws SQLException {
+    inFlight = retries.next().stream().toList();
     isRetry = !inFlight.isEmpty();
-    return inFlight.stream().<SourceRecord>map(Sent::record).toList();
+    return List.copyOf(inFlight);
   }
 
   @SuppressWarnings(
       "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean isRetrying(SourceRecord record) {
-    return isRetry && inFlight.stream().anyMatch(sent -> sent.record == record);
+    return isRetry && inFlight.stream().anyMatch(sent -> sent == record);
   }
 
   /**
-   * Returns the record of a held event that can be sent now, or empty if the event has to stay in
-   * the table. If the reason for holding the event has changed, the new reason is added to {@code
-   * updates}.
+   * Whether a held event can be sent now. If the reason for holding it has changed, the new reason
+   * is added to {@code updates}.
    */
-  private Optional<Sent> check(HeldStore.Row row, Position offset, List<HeldStore.Update> updates)
-      throws SQLException {
-    HeldStore.Columns stored = row.columns();
-    if (stored == null) {
-      return Optional.empty();
+  private boolean maySend(CdcEvent event, HeldStore.Entry entry, List<HeldStore.Update> updates) {
+    if (!(decide(event, entry) instanceof Decision.Hold hold)) {
+      return !defers(event);
     }
-    Decision.Hold hold = MALFORMED_MESSAGE;
-    String topic = row.topic();
-    if (stored.isEvent()) {
-      String id = "unknown";
-      try {
-        CdcEvent event = columns.event(row.schema(), row.table(), stored, offset);
-        id = Triage.idOf(event);
-        topic = event.destination();
-        if (!(decide(event, row) instanceof Decision.Hold again)) {
-          return defers(event)
-              ? Optional.empty()
-              : Optional.of(new Sent(row.sequence(), stored, event));
-        }
-        hold = again;
-      } catch (RuntimeException e) {
-        // A held event can fail here, because its outbox table or the connector's settings may
-        // have changed since the event was stored.
-        hold = Decision.park(e);
-      }
-      parking.report(id, topic, hold);
-      parking.reportCause(id, topic, hold);
-    }
+    String topic = event.destination();
+    parking.report(entry.key().id(), topic, hold);
+    parking.reportCause(entry.key().id(), topic, hold);
     // The outbox's status shows an unavailable partition only if at least one row has "unavailable
     // partition" as its stored reason for waiting. An event that was merely queued behind another
     // event has no stored reason. If queued events turn out to wait for an unavailable partition,
     // store that reason in one of their rows per topic, so that the status can show it.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
-    if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
-      updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
+    if (explainsTopic || hold.reason().state() != entry.state() || !topic.equals(entry.topic())) {
+      updates.add(new HeldStore.Update(entry.key(), topic, hold.reason()));
     }
-    return Optional.empty();
+    return false;
   }
 
   /**
@@ -235,51 +216,42 @@ final class Release {
    *
    * <p>If Kafka keeps refusing the records of a topic, all events of that topic wait behind one
    * parked event. That rule could cause a deadlock. Suppose that event B was parked because it
-   * caused a task to fail, and that B's topic waits for B. The slot then redelivers A, an earlier
-   * event of the same aggregate, and A is stored ahead of B. B has to wait for A, to keep the
+   * caused a task to fail, and that B's topic waits for B. The next session then reads A, an
+   * earlier event of the same aggregate, and lists it ahead of B. B has to wait for A, to keep the
    * aggregate's order. If A waited for B like the other events of the topic, neither event could
    * ever be sent.
    *
    * <p>So if an aggregate has a parked event such as B, this method does not make the aggregate's
    * events wait with the rest of the topic.
    */
-  private Decision decide(CdcEvent event, HeldStore.Row row) {
-    return retries.hasFailedEvent(row.aggregate())
+  private Decision decide(CdcEvent event, HeldStore.Entry entry) {
+    return retries.hasFailedEvent(entry.aggregate())
         ? parking.triage.decideDespiteHeldTopic(event)
         : parking.triage.decide(event);
   }
 
   /** Notes that the page in flight has been queued for sending. */
   void pageSent() {
-    parking.undeleted.put(installation, inFlight);
+    parking.undeleted.put(installation, inFlight.stream().map(CdcEvent::rowKey).toList());
   }
 
   /**
    * Deletes the page that a failed session has left in flight. Kafka has it, because a session
-   * begins only when no event is in flight. The rows are compared first, because a restore can have
-   * given their sequence numbers to other events.
+   * begins only when no event is in flight.
    */
   void deleteEarlierPage() throws SQLException {
-    List<Sent> page = parking.undeleted.getOrDefault(installation, List.of());
-    if (!page.isEmpty()) {
-      Map<Long, HeldStore.@Nullable Columns> stored = new HashMap<>();
-      long first = page.get(0).sequence;
-      table.store.page(first - 1).forEach(row -> stored.put(row.sequence(), row.columns()));
-      table.store.parked(first).ifPresent(retried -> stored.put(first, retried.columns()));
-      delete(page.stream().filter(sent -> sent.stored.equals(stored.get(sent.sequence))).toList());
-    }
+    delete(parking.undeleted.getOrDefault(installation, List.of()));
   }
 
   /** Deletes the page in flight. Call it when Kafka has acknowledged that page. */
   void deletePage() throws SQLException {
-    delete(inFlight);
+    delete(inFlight.stream().map(CdcEvent::rowKey).toList());
     if (isRetry) {
       // The automatic retry has succeeded. Make the table report a change, as it does after an
       // operator's retry. The change starts a pass, which sends the events that waited behind the
       // retried event.
       table.forgetChanges();
     }
-    endPassIfAtLastPage();
   }
 
   /**
@@ -287,43 +259,27 @@ final class Release {
    * {@code receipt} shows which records of that page Kafka has acknowledged.
    */
   void deleteAcknowledged(Receipt receipt) throws SQLException {
-    delete(inFlight.stream().filter(sent -> receipt.upTo(sent.record).isAcknowledged()).toList());
+    delete(
+        inFlight.stream()
+            .filter(sent -> receipt.upTo(sent).isAcknowledged())
+            .map(CdcEvent::rowKey)
+            .toList());
   }
 
-  private void delete(List<Sent> acknowledged) throws SQLException {
-    table.store.delete(acknowledged.stream().map(Sent::sequence).toList());
+  private void delete(List<RowKey> acknowledged) throws SQLException {
+    table.store.delete(acknowledged);
     parking.counters.released().add(acknowledged.size());
     parking.undeleted.remove(installation);
     inFlight = List.of();
   }
 
-  /**
-   * Ends the pass if its last page has been read. More events may have been stored since that page
-   * was read. Such events were stored because they have to wait too, so the pass need not read a
-   * further page.
-   */
-  private void endPassIfAtLastPage() throws SQLException {
-    if (pass == Pass.AT_LAST_PAGE) {
-      pass = Pass.NONE;
-      table.loadAggregates();
-      isFirstPass = false;
-      if (hasDeferred) {
-        hasDeferred = false;
-        startPass();
-      }
+  private void endPass() throws SQLException {
+    cursor = null;
+    table.loadAggregates();
+    isFirstPass = false;
+    if (hasDeferred) {
+      hasDeferred = false;
+      startPass();
     }
-  }
-
-  /** Parks a record of the page in flight. Returns false if the record is not in that page. */
-  @SuppressWarnings(
-      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
-  boolean park(SourceRecord record, Culprit culprit) throws SQLException {
-    for (Sent sent : inFlight) {
-      if (sent.record == record) {
-        culprit.recordIn(table.store, sent.sequence, sent.record.destination());
-        return true;
-      }
-    }
-    return false;
   }
 }

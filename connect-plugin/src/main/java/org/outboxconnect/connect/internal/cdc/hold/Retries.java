@@ -1,12 +1,15 @@
 package org.outboxconnect.connect.internal.cdc.hold;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.pending.Reader;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -27,14 +30,14 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 final class Retries {
 
   private final HeldStore store;
-  private final HeldColumns columns;
+  private final Reader reader;
   private final Parking parking;
-  private final ParkedRetries<Long> schedule;
+  private final ParkedRetries<RowKey> schedule;
   private Set<Long> aggregates = Set.of();
 
-  Retries(HeldStore store, HeldColumns columns, Parking parking, Ticker ticker) {
+  Retries(HeldStore store, Reader reader, Parking parking, Ticker ticker) {
     this.store = store;
-    this.columns = columns;
+    this.reader = reader;
     this.parking = parking;
     this.schedule = new ParkedRetries<>(ticker);
   }
@@ -49,11 +52,10 @@ final class Retries {
    */
   void reload() throws SQLException {
     List<HeldStore.Failed> failed = store.failed();
-    Set<Long> sequences =
-        failed.stream().map(HeldStore.Failed::sequence).collect(Collectors.toSet());
+    Set<RowKey> keys = failed.stream().map(HeldStore.Failed::key).collect(Collectors.toSet());
     aggregates = failed.stream().map(HeldStore.Failed::aggregate).collect(Collectors.toSet());
-    schedule.retain(sequences::contains);
-    failed.forEach(event -> schedule.add(event.sequence(), event.reason(), event.attempts() - 1));
+    schedule.retain(keys::contains);
+    failed.forEach(event -> schedule.add(event.key(), event.reason(), event.attempts() - 1));
   }
 
   /**
@@ -73,16 +75,16 @@ final class Retries {
    * Starts the probes that are due, and returns an event that has passed its probe, if there is
    * such an event.
    */
-  Optional<Release.Sent> next(Position offset) throws SQLException {
+  Optional<CdcEvent> next() throws SQLException {
     schedule.collectProbes();
-    for (long sequence : schedule.due(any -> true)) {
-      boolean hasPassed = schedule.hasPassed(sequence);
-      schedule.postpone(sequence);
-      Optional<Release.Sent> event = read(sequence, offset);
+    for (RowKey key : schedule.due(any -> true)) {
+      boolean hasPassed = schedule.hasPassed(key);
+      schedule.postpone(key);
+      Optional<CdcEvent> event = read(key);
       if (event.isPresent() && hasPassed) {
         return event;
       } else if (event.isPresent()) {
-        schedule.probing(sequence, parking.delivery.probe(event.get().record()));
+        schedule.probing(key, parking.delivery.probe(event.get()));
       }
     }
     return Optional.empty();
@@ -92,20 +94,15 @@ final class Retries {
    * Reads a parked event for a retry. The result is empty if the event could not be sent even if
    * the SMTs and converters accepted it, for example because its topic is missing.
    */
-  private Optional<Release.Sent> read(long sequence, Position offset) throws SQLException {
-    HeldStore.Row row = store.parked(sequence).orElse(null);
-    HeldStore.Columns stored = row == null ? null : row.columns();
-    if (row == null || stored == null || !stored.isEvent()) {
+  private Optional<CdcEvent> read(RowKey key) throws SQLException {
+    if (store.failed().stream().noneMatch(failed -> failed.key().equals(key) && failed.isFirst())) {
       return Optional.empty();
     }
-    try {
-      CdcEvent event = columns.event(row.schema(), row.table(), stored, offset);
-      return parking.triage.decideDespiteHeldTopic(event) instanceof Decision.Send
-          ? Optional.of(new Release.Sent(sequence, stored, event))
-          : Optional.empty();
-    } catch (RuntimeException changedTableOrSettings) {
-      // The event stays parked. The cause is reported when an operator retries the event.
-      return Optional.empty();
-    }
+    return reader.readHeld(List.of(key)).stream()
+        .flatMap(page -> page.rows().stream())
+        .filter(row -> row.key().equals(key))
+        .map(row -> requireNonNull(row.event()))
+        .filter(event -> parking.triage.decideDespiteHeldTopic(event) instanceof Decision.Send)
+        .findFirst();
   }
 }

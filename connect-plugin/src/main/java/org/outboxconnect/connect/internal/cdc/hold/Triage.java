@@ -3,15 +3,11 @@ package org.outboxconnect.connect.internal.cdc.hold;
 import static org.outboxconnect.records.internal.row.Column.AGGREGATE_ID;
 import static org.outboxconnect.records.internal.row.Column.AGGREGATE_TYPE;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
-import java.util.regex.Pattern;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.delivery.TopicWatch;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -22,18 +18,14 @@ import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * Decides whether an event can be sent now, or has to be held. To <i>hold</i> an event is to store
- * it in a table, from which the relay sends it later, for example once its topic is available. An
- * invalid event is <i>parked</i>, which means that it is held until an operator retries or discards
- * it.
+ * Decides whether an event can be sent now, or has to be held. To <i>hold</i> an event is to list
+ * its row, so that the relay sends it later, for example once its topic is available. An invalid
+ * event is <i>parked</i>, which means that it is held until an operator retries or discards it.
  *
  * <p>This class checks the event's topic. It also applies the validation rules of the SMT {@code
  * OutboxGuard} inside the task, before the event reaches that SMT.
  */
 public final class Triage {
-
-  private static final Pattern UUID_TEXT =
-      Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
   private final RowRules rules;
   private final TopicWatch topics;
@@ -74,18 +66,6 @@ public final class Triage {
     }
     hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
     return hash ^ (hash >>> 33);
-  }
-
-  /**
-   * Returns the event's ID. An event without a UUID gets a substitute, which is the same each time
-   * that the slot redelivers it.
-   */
-  static String idOf(CdcEvent event) {
-    String id = event.row().id();
-    return UUID_TEXT.matcher(id).matches()
-        ? id
-        : UUID.nameUUIDFromBytes(Position.of(event).identity().getBytes(StandardCharsets.UTF_8))
-            .toString();
   }
 
   /** Decides whether to send or hold an event, assuming that its aggregate has no held events. */

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
@@ -60,7 +60,7 @@ public final class Settler {
   public boolean isBehind() throws SQLException {
     int acknowledged = rows.collect();
     if (hasEarlierRows) {
-      settleAll();
+      var unused = settleAll();
       hasEarlierRows = !rows.isEmpty();
     }
     return hasEarlierRows || acknowledged >= MAX_ROWS;
@@ -68,35 +68,27 @@ public final class Settler {
 
   /** Settles the acknowledged rows, and from time to time those that were delivered earlier. */
   public void run() throws SQLException {
-    settleAll();
+    var unused = settleAll();
     if (ticker.nanos() - nextTidyNanos >= 0 && !store.tidy()) {
       nextTidyNanos = ticker.nanos() + tidyInterval.toNanos();
     }
   }
 
-  /** Settles the acknowledged rows, unless a table of the installation is locked. */
-  public synchronized void settleAll() throws SQLException {
+  /** Settles the acknowledged rows. Returns false if a table of the installation is locked. */
+  public synchronized boolean settleAll() throws SQLException {
     List<UnsettledRows.Batch> left = rows.collectAll();
     while (!left.isEmpty()) {
-      List<SettleStore.Acknowledged> call = new ArrayList<>();
+      List<RowKey> call = new ArrayList<>();
       int batches = 0;
       while (batches < left.size() && call.size() < ROWS_PER_CALL) {
         call.addAll(left.get(batches++).rows);
       }
       if (!store.settle(call)) {
-        return;
+        return false;
       }
       rows.settled(left.subList(0, batches));
       left = left.subList(batches, left.size());
     }
-  }
-
-  /**
-   * Settles the acknowledged rows, and returns the position that may be confirmed to the slot. If
-   * the slot passed a pending row, that row would count as missed, and would be sent again.
-   */
-  public Position confirmable(Position stored, String session) throws SQLException {
-    settleAll();
-    return rows.confirmable(stored, session);
+    return true;
   }
 }

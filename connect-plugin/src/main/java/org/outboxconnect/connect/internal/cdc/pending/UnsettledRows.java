@@ -2,20 +2,16 @@ package org.outboxconnect.connect.internal.cdc.pending;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
-import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 
 /**
@@ -27,33 +23,30 @@ public final class UnsettledRows {
 
   /** The rows of some records. Batches are compared by identity. */
   static final class Batch {
-    final List<SettleStore.Acknowledged> rows = new ArrayList<>();
 
-    /** The rows' positions by outbox. Each page that is read asks for those of all batches. */
-    private final Map<String, long[]> positions = new HashMap<>();
-
-    private Position first = Position.NONE;
+    final List<RowKey> rows = new ArrayList<>();
+    private long lowest = Long.MAX_VALUE;
+    private long highest = Long.MIN_VALUE;
+    private @Nullable Set<RowKey> index;
 
     Batch(List<? extends SourceRecord> records) {
       for (SourceRecord record : records) {
         RowKey key = CdcEvent.rowKeyOf(record);
         if (key != null) {
-          Position position = Position.of(record);
-          first = rows.isEmpty() ? position : first;
-          rows.add(new SettleStore.Acknowledged(key, position.transactionId()));
+          rows.add(key);
+          lowest = Math.min(lowest, key.position());
+          highest = Math.max(highest, key.position());
         }
       }
     }
 
-    private Stream<RowKey> keys(String outbox) {
-      return rows.stream()
-          .map(SettleStore.Acknowledged::key)
-          .filter(key -> key.outbox().equals(outbox));
-    }
-
-    private long[] positions(String outbox) {
-      return positions.computeIfAbsent(
-          outbox, name -> keys(name).mapToLong(RowKey::position).toArray());
+    private boolean contains(RowKey key) {
+      if (key.position() < lowest || key.position() > highest) {
+        return false;
+      } else if (index == null) {
+        index = new HashSet<>(rows);
+      }
+      return index.contains(key);
     }
   }
 
@@ -69,17 +62,12 @@ public final class UnsettledRows {
    */
   public synchronized void sent(List<SourceRecord> records, Receipt receipt) {
     if (records.size() > receipt.records().size()) {
-      addAcknowledged(without(records, receipt.records()));
+      addAcknowledged(new Batch(without(records, receipt.records())));
     }
     Batch batch = new Batch(receipt.records());
     if (!batch.rows.isEmpty()) {
       inFlight.add(new Sent(receipt, batch));
     }
-  }
-
-  /** Adds the rows of records that Kafka is known to have. */
-  synchronized void addAcknowledged(List<? extends SourceRecord> records) {
-    addAcknowledged(new Batch(records));
   }
 
   private void addAcknowledged(Batch batch) {
@@ -129,10 +117,6 @@ public final class UnsettledRows {
         sent(sent.receipt.records(), rest);
       }
     }
-    return acknowledged();
-  }
-
-  synchronized List<Batch> acknowledged() {
     return List.copyOf(acknowledged);
   }
 
@@ -148,32 +132,22 @@ public final class UnsettledRows {
     }
   }
 
-  /** Returns the keys of the outbox's unsettled rows. */
-  synchronized Set<RowKey> keys(String outbox) {
-    return batches().flatMap(batch -> batch.keys(outbox)).collect(Collectors.toSet());
-  }
-
-  /** Returns the first positions of the outbox's unsettled rows, up to a limit. */
-  synchronized long[] positions(String outbox, long until) {
-    return batches()
-        .flatMapToLong(batch -> LongStream.of(batch.positions(outbox)))
-        .filter(position -> position <= until)
-        .toArray();
-  }
-
-  private Stream<Batch> batches() {
-    return Stream.concat(inFlight.stream().map(Sent::batch), acknowledged.stream());
-  }
-
   /**
-   * Returns the position to confirm to the slot, so that the slot keeps the change of every
-   * unsettled row. That is the stored offset, unless such a change of this session precedes it.
+   * Returns a test for the rows after a position that are unsettled now. Only the task's thread may
+   * use it.
    */
-  synchronized Position confirmable(Position stored, String session) {
-    return batches()
-        .map(batch -> batch.first)
-        .filter(first -> first.isReadBy(session) && first.commitLsn() < stored.commitLsn())
-        .min(Comparator.comparingLong(Position::commitLsn))
-        .orElse(stored);
+  synchronized Predicate<RowKey> snapshot(long after) {
+    List<Batch> batches =
+        Stream.concat(inFlight.stream().map(Sent::batch), acknowledged.stream())
+            .filter(batch -> batch.highest > after)
+            .toList();
+    return key -> {
+      for (Batch batch : batches) {
+        if (batch.contains(key)) {
+          return true;
+        }
+      }
+      return false;
+    };
   }
 }

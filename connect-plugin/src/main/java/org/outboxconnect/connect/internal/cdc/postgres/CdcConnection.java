@@ -1,18 +1,21 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import java.nio.ByteBuffer;
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.connect.internal.JdbcDriver;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
@@ -20,6 +23,9 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.Oid;
+import org.postgresql.jdbc.PgArray;
 
 /**
  * The autocommit connection on which the connector runs its own queries, as opposed to the
@@ -67,7 +73,6 @@ public final class CdcConnection implements AutoCloseable {
 
   private final Connection connection;
   private volatile List<String> installations = List.of();
-  private volatile List<String> activeInstallations = List.of();
 
   /**
    * Lets one thread at a time set {@code lock_timeout} and run its statements. The threads share
@@ -183,18 +188,6 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * The installations whose tables the slot serves or publishes, as the last successful check found
-   * them. Only these are known to have the functions of this release.
-   */
-  List<String> activeInstallations() {
-    return activeInstallations;
-  }
-
-  void noteActive(Collection<String> found) {
-    activeInstallations = List.copyOf(found);
-  }
-
-  /**
    * Calls an SQL function, and commits as durably as a writer's transaction does, so the commit
    * also waits for the synchronous standbys.
    */
@@ -204,6 +197,29 @@ public final class CdcConnection implements AutoCloseable {
             .formatted(call, Standbys.commitLevel(connection)),
         mapper,
         parameters);
+  }
+
+  /**
+   * Encodes the rows' IDs as a binary {@code uuid[]}, because parsing text takes the server long.
+   */
+  Array idsOf(List<RowKey> rows) throws SQLException {
+    int bytesPerId = 2 * Long.BYTES;
+    ByteBuffer array =
+        ByteBuffer.allocate(5 * Integer.BYTES + rows.size() * (Integer.BYTES + bytesPerId));
+    // The header has one dimension, no nulls, the type, the length, and the first index.
+    array.putInt(1).putInt(0).putInt(Oid.UUID).putInt(rows.size()).putInt(1);
+    for (RowKey row : rows) {
+      UUID id = UUID.fromString(row.id());
+      array
+          .putInt(bytesPerId)
+          .putLong(id.getMostSignificantBits())
+          .putLong(id.getLeastSignificantBits());
+    }
+    return new PgArray(connection.unwrap(BaseConnection.class), Oid.UUID_ARRAY, array.array());
+  }
+
+  static long[] positionsOf(List<RowKey> rows) {
+    return rows.stream().mapToLong(RowKey::position).toArray();
   }
 
   /**
@@ -280,17 +296,17 @@ public final class CdcConnection implements AutoCloseable {
     });
   }
 
-  /** Runs statements that begin a transaction, and then commits it, or ends it after an error. */
-  <T> T inTransaction(Work<T> statements) throws SQLException {
+  /**
+   * Runs statements in a transaction with immediate constraints. The SQL functions that settle rows
+   * can then catch the error of a deferred trigger, which would otherwise fail the commit.
+   *
+   * @param commitLevel the value of {@code synchronous_commit}
+   */
+  <T> T inTransaction(String commitLevel, Work<T> statements) throws SQLException {
     return inTurn(() -> {
       try {
+        run("BEGIN; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL synchronous_commit = " + commitLevel);
         return statements.run();
-      } catch (SQLException e) {
-        // The driver leaves the connection open if it breaks during a COPY, and COMMIT would wait.
-        if (String.valueOf(e.getSQLState()).startsWith("08")) {
-          close();
-        }
-        throw e;
       } finally {
         if (!connection.isClosed()) {
           run("COMMIT");

@@ -2,7 +2,6 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.RoutedColumns;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
@@ -20,6 +20,7 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 
 /**
  * Checks whether the server, the connector's role, the slot and the publication are ready for the
@@ -45,13 +46,22 @@ public final class DatabaseCheck {
         WHERE pubname = ? AND schemaname || '.' || tablename = ANY (?::text[]) AND 'created_at' <> ALL (attnames)) AS lacking (command)
       """;
 
-  /** Lists the outboxes whose rows the connector of a slot and a publication may read. */
-  private static final String SERVED =
+  /** Lists the registered outboxes that concern the slot, and whether the role may read each. */
+  private static final String OUTBOXES =
       """
-      SELECT nspname || '.' || relname FROM %s.outbox_shards
-      JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
-      WHERE slot_name = ? AND publication_name = ? AND (relay IN ('cdc', 'switching') OR relay = 'unknown' AND EXISTS (
-        SELECT FROM pg_publication_tables WHERE (pubname, schemaname, tablename) = (publication_name::name, nspname, relname)))
+      SELECT outbox, schema_name, table_name, row_filter, is_served, needs_conversion,
+        has_any_column_privilege(outbox, 'SELECT') AND NOT row_security_active(outbox)
+      FROM %s.outbox_cdc_outboxes(?::text, ?::text)
+      """;
+
+  /** Lists the tables with an event's columns that a publication names, unless they are adopted. */
+  private static final String NAMED_OUTBOXES =
+      """
+      SELECT nspname || '.' || relname FROM pg_publication AS publication JOIN pg_publication_rel ON prpubid = publication.oid
+      JOIN pg_class AS class ON class.oid = prrelid JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+      WHERE pubname = ?::name AND NOT puballtables AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = prrelid AND tgname = 'outbox_forward')
+        AND 6 = (SELECT count(*) FROM pg_attribute
+                 WHERE attrelid = prrelid AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))
       """;
 
   /** Lists a table's columns with their types. A query returns a domain as its base type. */
@@ -69,8 +79,8 @@ public final class DatabaseCheck {
         WHERE slot_name = ?::name AND database = current_database() AND two_phase AND wal_status <> 'lost')
       """;
 
-  /** The migration that lets the table take the slot's place. */
-  private static final int OLDEST_SCHEMA = 42;
+  /** The migration that gives every event a row. */
+  private static final int OLDEST_SCHEMA = 46;
 
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
@@ -78,17 +88,23 @@ public final class DatabaseCheck {
   public final List<Problem> problems = new ArrayList<>();
 
   /** The outboxes that the connector relays, as schema.table. */
-  public final List<String> outboxes = new ArrayList<>();
+  public final Set<String> outboxes = new LinkedHashSet<>();
 
   private @Nullable Problem streamFault;
 
-  private final Map<String, String> installationOfOutbox = new HashMap<>();
+  private final List<Outbox> served = new ArrayList<>();
+
+  /** The published outboxes that are not registered with the slot, as schema.table. */
+  private final List<String> unserved = new ArrayList<>();
+
+  private boolean mayAdvanceSlot;
+  private boolean needsConversion;
 
   /**
    * The installations (schemas in which the outbox migrations ran) that have a table in the
    * publication.
    */
-  private final Set<String> activeInstallations = new LinkedHashSet<>();
+  final Set<String> activeInstallations = new LinkedHashSet<>();
 
   private final Set<String> heartbeatInstallations = new LinkedHashSet<>();
   private final List<String> warnings = new ArrayList<>();
@@ -125,8 +141,12 @@ public final class DatabaseCheck {
         isStreamBroken ? database.installations() : findings.activeInstallations) {
       findings.requireCurrent(database, installation);
     }
-    if (isStreamBroken && findings.problems.stream().allMatch(Problem::concernsStream)) {
-      findings.bypassStream(database, config);
+    if (findings.problems.stream().allMatch(Problem::concernsStream)) {
+      for (String installation :
+          isStreamBroken ? database.installations() : List.copyOf(findings.activeInstallations)) {
+        findings.findOutboxes(database, installation, config);
+      }
+      findings.judgeStream(database, config);
     }
     if (database.one(IS_TWO_PHASE, row -> row.getBoolean(1), config.slot())) {
       String remedy =
@@ -161,30 +181,84 @@ public final class DatabaseCheck {
         remedy);
   }
 
-  /**
-   * Turns the problems into a {@link #streamFault} if the connector can read the outboxes from
-   * their tables instead.
-   */
-  private void bypassStream(CdcConnection database, CdcConfig config) throws SQLException {
-    // A faulty slot reports no tables. So this slot works, but an adoption forbids reading it.
-    if (!activeInstallations.isEmpty() && problems.get(0).key().equals(CdcConfig.SLOT)) {
-      return;
-    }
-    for (String installation : database.installations()) {
-      for (String outbox :
-          database.query(
-              SERVED.formatted(installation),
-              row -> row.getString(1),
-              config.slot(),
-              config.publication())) {
-        streamFault = problems.get(0);
-        add(installation, "outbox", outbox);
-        add(installation, "heartbeat", "");
+  private record Listed(
+      Outbox outbox, boolean isServed, boolean needsConversion, boolean isReadable) {}
+
+  private void findOutboxes(CdcConnection database, String installation, CdcConfig config)
+      throws SQLException {
+    for (Listed listed :
+        database.query(
+            OUTBOXES.formatted(installation),
+            row ->
+                new Listed(
+                    new Outbox(
+                        row.getLong(1),
+                        installation,
+                        row.getString(2),
+                        row.getString(3),
+                        row.getString(4)),
+                    row.getBoolean(5),
+                    row.getBoolean(6),
+                    row.getBoolean(7)),
+            config.slot(),
+            config.publication())) {
+      String name = listed.outbox.plainName();
+      if (!listed.isServed) {
+        unserved.add(name);
+        continue;
+      }
+      served.add(listed.outbox);
+      needsConversion |= listed.needsConversion;
+      add(installation, "outbox", name);
+      add(installation, "heartbeat", "");
+      if (!listed.isReadable) {
+        problems.add(
+            0,
+            new Problem(
+                CdcConfig.USER,
+                "the role may not read every row of [%s]".formatted(name),
+                "run outboxctl install, or schema/admin/1_roles.sql. If the table has row-level security, give the role BYPASSRLS"));
       }
     }
-    if (streamFault != null) {
-      problems.clear();
+  }
+
+  /**
+   * Turns what only concerns the stream into a {@link #streamFault}, because the tables deliver.
+   */
+  private void judgeStream(CdcConnection database, CdcConfig config) throws SQLException {
+    if (served.isEmpty() || !problems.stream().allMatch(Problem::concernsStream)) {
+      return;
     }
+    database.query(NAMED_OUTBOXES, row -> row.getString(1), config.publication()).stream()
+        .filter(table -> !outboxes.contains(table))
+        .forEach(unserved::add);
+    if (!unserved.isEmpty()) {
+      problems.add(
+          new Problem(
+              CdcConfig.PUBLICATION,
+              "publication [%s] also has the outbox [%s], which is not registered with slot [%s], so its events are not sent"
+                  .formatted(config.publication(), unserved.get(0), config.slot()),
+              "register it with this slot and run schema/admin/1_roles.sql for it, or give it a publication and a connector of its own"));
+    }
+    mayAdvanceSlot =
+        unserved.isEmpty()
+            && problems.stream().noneMatch(problem -> problem.key().equals(CdcConfig.SLOT));
+    Optional<Problem> standby = standbyProblem(synchronousStandbys(database));
+    streamFault = problems.stream().findFirst().or(() -> standby).orElse(null);
+    problems.clear();
+  }
+
+  static SynchronousStandbys synchronousStandbys(CdcConnection database) throws SQLException {
+    return database.one(
+        "SHOW synchronous_standby_names", row -> new SynchronousStandbys(row.getString(1)));
+  }
+
+  /** Describes a setting under which the stream would confirm commits that no replica has. */
+  static Optional<Problem> standbyProblem(SynchronousStandbys standbys) {
+    return standbys.matchesConnector()
+        ? Optional.of(
+            new Problem(CdcConfig.SLOT, standbys.problem(List.of()), SynchronousStandbys.FIX))
+        : Optional.empty();
   }
 
   /**
@@ -222,8 +296,7 @@ public final class DatabaseCheck {
               "the outbox in schema %s is older than V%d, so its events wait"
                   .formatted(installation, OLDEST_SCHEMA),
               "run outboxctl install"));
-    } else if (!database.mayCall(installation, "outbox_cdc_settle")
-        || !database.mayCall(installation, "outbox_cdc_bypass")) {
+    } else if (!database.mayCall(installation, "outbox_cdc_outboxes")) {
       problems.add(
           0,
           new Problem(
@@ -237,7 +310,6 @@ public final class DatabaseCheck {
     switch (kind) {
       case "outbox" -> {
         outboxes.add(detail);
-        installationOfOutbox.put(detail, installation);
         activeInstallations.add(installation);
       }
       case "heartbeat" -> {
@@ -330,20 +402,18 @@ public final class DatabaseCheck {
     return List.of();
   }
 
-  List<String> activeInstallations() {
-    return List.copyOf(activeInstallations);
-  }
-
   Findings orThrow() {
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
     }
     return new Findings(
-        installationOfOutbox,
+        served,
         activeInstallations,
         List.copyOf(heartbeatInstallations),
         warnings,
         gaps,
-        streamFault);
+        streamFault,
+        mayAdvanceSlot,
+        needsConversion);
   }
 }

@@ -11,6 +11,7 @@ import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.contract.internal.postgresql.ServerVersion;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 
 /**
  * The state of a one-table setup's slot, publication and tables. Reading it changes nothing, and
@@ -27,7 +28,8 @@ public record OneTableCheck(
     List<Problem> omissions,
     List<String> outboxes,
     long publishedTables,
-    GapNotes notes) {
+    GapNotes notes,
+    boolean hasSynchronousStandby) {
 
   private static final List<String> COLUMNS =
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
@@ -111,7 +113,10 @@ public record OneTableCheck(
             config.publication());
     List<Table> outboxes = tables.stream().filter(table -> isOutbox(table.columns)).toList();
     List<Problem> omissions = new ArrayList<>();
-    publication.ifPresent(found -> omissions.addAll(omissions(found, outboxes, config)));
+    // DatabaseCheck examines the publication of a second slot.
+    publication
+        .filter(any -> config.isOneTable())
+        .ifPresent(found -> omissions.addAll(omissions(found, outboxes, config)));
     ServerVersion version =
         new ServerVersion(database.one("SHOW server_version_num", row -> row.getInt(1)));
     if (version.canSkipRows()) {
@@ -122,12 +127,16 @@ public record OneTableCheck(
                   .formatted(version),
               version.remedy()));
     }
+    SynchronousStandbys standbys = DatabaseCheck.synchronousStandbys(database);
     return new OneTableCheck(
-        problemOf(slot, config).or(() -> unlessPresent(publication, config)),
+        problemOf(slot, config)
+            .or(() -> unlessPresent(publication, config))
+            .or(() -> DatabaseCheck.standbyProblem(standbys)),
         omissions,
         outboxes.stream().map(Table::name).toList(),
         tables.stream().map(Table::name).toList().hashCode(),
-        GapNotes.of(publication.map(Publication::comment).orElse(null)));
+        GapNotes.of(publication.map(Publication::comment).orElse(null)),
+        !standbys.setting().isBlank());
   }
 
   /**

@@ -1,107 +1,113 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.connect.internal.cdc.store.RunStore;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Gives the CDC relay its access to PostgreSQL. It runs the relay's queries on one connection, and
- * starts the reader of the slot.
- */
+/** Gives the CDC relay its access to PostgreSQL. */
 public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
   /**
-   * Tests whether the publication filters rows by aggregate ID, as a shard's does. The query reads
-   * the column {@code rowfilter} through {@code to_jsonb}, because PostgreSQL 14 lacks that column.
-   * On PostgreSQL 14 the result is false, which is correct because that version has no row filters
-   * and so cannot have shards.
+   * Makes a pass use the index and keep its plan. Stale statistics could otherwise make each page
+   * sort the whole backlog.
    */
-  private static final String IS_SHARD =
-      """
-      SELECT EXISTS (SELECT FROM pg_catalog.pg_publication_tables AS entry
-        WHERE pubname = ? AND to_jsonb(entry) ->> 'rowfilter' LIKE '%aggregate_id%')
-      """;
+  private static final UnaryOperator<SessionSettings> FOR_PASSES =
+      session ->
+          session
+              .with("enable_seqscan", "off")
+              .with("enable_bitmapscan", "off")
+              .with("enable_sort", "off")
+              .with("max_parallel_workers_per_gather", "0")
+              .with("plan_cache_mode", "force_generic_plan");
 
   /** Starts reading the slot at its position. */
-  public interface Reader {
-    ChangeStream start(CdcConnection database, Position.Origin origin) throws SQLException;
+  public interface Reader<S> {
+    S start(CdcConnection database, Position.Origin origin) throws SQLException;
   }
 
   private final CdcConfig config;
   private final ConnectorModel connector;
-  private final Reader reader;
+  private final Reader<LiveChanges> reader;
+  private final CdcConnection reading;
   private final CdcConnection database;
-  private final Catalog catalog;
   private final PostgresSlotStore slot;
   private final PendingStore pendingRows;
   private final ServerWatch watch;
-  private volatile @Nullable PostgresSettleStore settling;
+  private volatile @Nullable Findings lastFindings;
 
   /** Connects to the database. */
-  public PostgresCdcStore(CdcConfig config, Reader reader) throws SQLException {
+  public PostgresCdcStore(CdcConfig config, Reader<LiveChanges> reader) throws SQLException {
     this.config = config;
     this.connector = new ConnectorModel(config.given());
     this.reader = reader;
-    this.database = CdcConnection.open(config);
-    this.catalog = new PostgresCatalog(database, config);
-    this.slot = new PostgresSlotStore(database, config);
-    this.pendingRows =
-        new PostgresPendingStore(database, new PostgresRows(database, catalog, config), config);
+    this.reading = CdcConnection.open(config, FOR_PASSES);
+    try {
+      this.database = CdcConnection.open(config);
+    } catch (SQLException | RuntimeException e) {
+      reading.close();
+      throw e;
+    }
+    this.slot = new PostgresSlotStore(database, this::findings, config);
+    this.pendingRows = new PostgresPendingStore(reading, this::findings, config);
     this.watch = new ServerWatch(config);
+  }
+
+  private Findings findings() {
+    return requireNonNull(lastFindings);
   }
 
   @Override
   public boolean runUnlessLocked(PeriodicWork work) throws SQLException {
-    return database
-        .unlessLocked(() -> {
+    CdcConnection.Work<Boolean> run =
+        () -> {
           work.run();
           return true;
-        })
-        .isPresent();
+        };
+    return reading.unlessLocked(() -> database.unlessLocked(run).isPresent()).orElse(false);
   }
 
   @Override
   public Findings register() throws SQLException {
     Findings checked = DatabaseCheck.of(database, config).orThrow();
-    database.noteActive(checked.activeInstallations());
+    lastFindings = checked;
     for (String installation : checked.activeInstallations()) {
       database.run(
-          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?) FROM %s AS topics, set_config('outbox.knows_moves', 'on', true)"
+          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?) FROM %s AS topics"
               .formatted(installation, SessionSettings.DECLARE_TOPICS),
           config.slot(),
           config.publication(),
           connector.hasOutboxConverter(),
           new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
     }
-    if (!connector.explicitTopics().isEmpty() && isShard()) {
+    if (!connector.explicitTopics().isEmpty()
+        && checked.outboxes().stream().anyMatch(outbox -> !outbox.filter().equals("true"))) {
       LOG.warn(
           "Records for topics [{}] keep their order only per key, because shards divide the keys. Those of different keys, or without a key, can overtake each other within a partition. [Hint: if consumers rely on that order, use one shard]",
           connector.explicitTopics());
     }
     return checked;
-  }
-
-  @Override
-  public boolean isShard() throws SQLException {
-    return database.one(IS_SHARD, row -> row.getBoolean(1), config.publication());
   }
 
   @Override
@@ -127,35 +133,35 @@ public final class PostgresCdcStore implements CdcStore {
   }
 
   @Override
-  public SettleStore openSettling() throws SQLException {
-    PostgresSettleStore opened = PostgresSettleStore.open(database, config);
-    settling = opened;
-    return opened;
+  public SettleStore settling() {
+    return new PostgresSettleStore(database, this::findings, config.slot());
   }
 
   @Override
-  public Catalog catalog() {
-    return catalog;
+  public RunStore runs() {
+    return new PostgresRunStore(reading, database, this::findings, config.slot());
   }
 
   @Override
-  public HeldStore takeHeld(String installation, String session) throws SQLException {
-    database.run(
-        "SELECT " + installation + ".outbox_cdc_held_begin(?::text, ?::uuid)",
+  public HeldStore held(String installation) {
+    return new PostgresHeldStore(reading, installation, config.slot());
+  }
+
+  @Override
+  public LiveChanges stream() throws SQLException {
+    DatabaseCheck.requireReplication(database, config);
+    long startLsn = PostgresSlotStore.idlePosition(database, config);
+    LOG.info(
+        "Streaming slot [{}] of {} from LSN {}",
         config.slot(),
-        session);
-    return new PostgresHeldStore(database, installation, config.slot(), session);
-  }
-
-  @Override
-  public ChangeStream stream(Position.Origin origin) throws SQLException {
-    return reader.start(database, origin);
+        config.address(),
+        PgOutput.lsnText(startLsn));
+    return reader.start(database, new Position.Origin(Position.source(config), "", startLsn));
   }
 
   @Override
   public void onShutdown(Runnable action) {
-    // Debezium connects asynchronously, so an inactive slot counts only after it was seen active.
-    watch.start(database, slot::hasSeenActiveSlot, action);
+    watch.start(reading, action);
   }
 
   @Override
@@ -166,10 +172,8 @@ public final class PostgresCdcStore implements CdcStore {
   @Override
   public void close() {
     watch.close();
+    slot.close();
     database.close();
-    PostgresSettleStore opened = settling;
-    if (opened != null) {
-      opened.settling().close();
-    }
+    reading.close();
   }
 }

@@ -72,7 +72,8 @@ public final class QuarantinedEvents {
       JsonStrings.string(json, row.textIfAny(column));
     }
     String event = json.append('}').toString();
-    List<String> installations = DatabaseCheck.of(database, config).activeInstallations();
+    List<String> installations =
+        List.copyOf(DatabaseCheck.of(database, config).activeInstallations);
     for (int i = 0; i < installations.size(); i++) {
       if (database.oneDurably(
           installations.get(i) + ".outbox_cdc_keep_quarantined(?::text, ?::uuid, ?::jsonb, ?)",

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
@@ -20,7 +20,7 @@ import org.outboxconnect.contract.internal.Daemons;
  * 5 seconds, on its own thread and over an ordinary connection. If the query fails, this class
  * closes the stream.
  *
- * <p>This class also closes a stream that the server has terminated after {@code
+ * <p>With {@link #whileActive}, it also closes a stream that the server has terminated after {@code
  * wal_sender_timeout}. The query then shows that the slot has become inactive. The code that reads
  * the stream cannot always detect the termination itself: if the network has dropped the connection
  * silently, the connection merely looks idle.
@@ -33,7 +33,7 @@ final class ServerWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 5;
 
-  static final String IS_ACTIVE =
+  private static final String IS_ACTIVE =
       "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND active)";
 
   private final String slot;
@@ -48,29 +48,42 @@ final class ServerWatch implements AutoCloseable {
             Daemons.named("outbox-server-watch-" + config.slot()));
   }
 
+  /** Starts watching. The query also keeps the connection from counting as idle. */
+  void start(CdcConnection database, Runnable closeStream) {
+    repeat(() -> database.run("SELECT"), closeStream);
+  }
+
   /**
-   * Starts watching.
+   * Starts watching a stream that has to stay open.
    *
    * @param hasConnected reports whether the task's stream is known to have connected to the slot.
    *     Once the stream has connected, an inactive slot counts as a failure.
    */
-  void start(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
+  void whileActive(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
+    repeat(
+        () -> {
+          boolean mustBeActive = hasSeenActiveSlot || hasConnected.getAsBoolean();
+          if (database.one(IS_ACTIVE, row -> row.getBoolean(1), slot)) {
+            hasSeenActiveSlot = true;
+          } else if (mustBeActive) {
+            throw new SQLException("Slot [%s] is no longer being read".formatted(slot), "08006");
+          }
+        },
+        closeStream);
+  }
+
+  private void repeat(CdcStore.PeriodicWork query, Runnable closeStream) {
     var unused =
         thread.scheduleWithFixedDelay(
-            Daemons.repeatable(() -> check(database, hasConnected, closeStream)),
+            Daemons.repeatable(() -> check(query, closeStream)),
             INTERVAL_SECONDS,
             INTERVAL_SECONDS,
             TimeUnit.SECONDS);
   }
 
-  private void check(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
+  private void check(CdcStore.PeriodicWork query, Runnable closeStream) {
     try {
-      boolean mustBeActive = hasSeenActiveSlot || hasConnected.getAsBoolean();
-      if (database.one(IS_ACTIVE, row -> row.getBoolean(1), slot)) {
-        hasSeenActiveSlot = true;
-      } else if (mustBeActive) {
-        throw new SlotStore.InactiveSlotException(slot);
-      }
+      query.run();
     } catch (SQLException e) {
       failure = e;
       closeStream.run();

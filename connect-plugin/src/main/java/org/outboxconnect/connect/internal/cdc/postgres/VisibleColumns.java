@@ -1,115 +1,79 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
-import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.RoutedColumns;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
-import org.postgresql.PGStatement;
-import org.postgresql.jdbc.PgResultSet;
 
 /**
  * The columns that the SMTs get of a row from an outbox table. These are the ones that the slot
- * would show, so that no record carries a column that the publication omits.
+ * would show, so that no record carries a column that the publication omits. The columns that the
+ * connector needs are included anyway, because the table takes the place of a broken publication.
  *
  * @param types the columns' types, in the table's order
- * @param modifiers the modifiers of those types, which show when a column was altered
+ * @param version the value of {@link #VERSION} before the columns were read
  */
-record VisibleColumns(Map<String, ColumnType> types, Map<String, Integer> modifiers) {
-
-  static final VisibleColumns NONE = new VisibleColumns(Map.of(), Map.of());
-
-  private static final List<String> OF_AN_EVENT =
-      List.of(
-          "id",
-          "aggregate_type",
-          "aggregate_id",
-          "event_type",
-          "payload",
-          "headers",
-          "position",
-          "transient");
+record VisibleColumns(
+    Map<String, ColumnType> types, Map<String, Column> definitions, String version) {
 
   /**
-   * Begins the transaction of a page. It forces the use of the index, because stale statistics
-   * could make each page sort the whole backlog. The first query shows the table's types, and locks
-   * it. Without that lock, {@code COPY} would find no rows in a table that was rewritten while it
-   * waited.
-   *
-   * <p>The second query finds the published columns. PostgreSQL 14 has no column lists, and only
-   * later versions can publish generated columns, so it reads those fields through JSON.
+   * An expression that changes with a table's columns and publications. It takes the table's OID.
    */
-  private static final String BEGIN =
+  static final String VERSION =
       """
-      BEGIN; SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SELECT * FROM %s LIMIT 0;
-      SELECT attname, atttypmod, EXISTS (
+      concat((SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = %1$d), ' ',
+             (SELECT sum(oid::bigint) FROM pg_publication_rel WHERE prrelid = %1$d))\
+      """;
+
+  /**
+   * Like Debezium, the query ignores the default of a column whose type is a domain. PostgreSQL 14
+   * has no column lists, and only later versions can publish generated columns, so it reads those
+   * fields through JSON.
+   */
+  private static final String COLUMNS =
+      """
+      SELECT attname, coalesce(nullif(typbasetype, 0), atttypid)::int, attnotnull,
+        CASE WHEN typtype <> 'd' THEN pg_get_expr(adbin, adrelid) END, greatest(atttypmod, typtypmod)
+      FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+      WHERE attrelid = ?::oid AND attnum > 0 AND NOT attisdropped AND (attname = ANY (?::text[]) OR EXISTS (
         SELECT FROM pg_publication AS publication
         LEFT JOIN pg_publication_rel AS entry ON prpubid = publication.oid AND prrelid = attrelid
         WHERE pubname = ?::name AND CASE
           WHEN to_jsonb(entry) ->> 'prattrs' IS NOT NULL AND NOT puballtables THEN to_jsonb(entry) -> 'prattrs' @> to_jsonb(attnum)
           WHEN attgenerated <> '' AND attgenerated::text IS DISTINCT FROM to_jsonb(publication) ->> 'pubgencols' THEN false
-          ELSE puballtables OR prrelid IS NOT NULL OR %s END)
-      FROM pg_attribute WHERE attrelid = ?::regclass AND attnum > 0 AND NOT attisdropped\
+          ELSE puballtables OR prrelid IS NOT NULL OR %s END))
+      ORDER BY attnum
       """;
 
   private static final String HAS_ITS_SCHEMA =
       "EXISTS (SELECT FROM pg_publication_namespace JOIN pg_class ON relnamespace = pnnspid WHERE pnpubid = publication.oid AND pg_class.oid = attrelid)";
 
-  /**
-   * Returns the columns that the connector's settings need. They are read even if the publication
-   * lacks them, because the table takes the place of a broken publication.
-   */
-  static Set<String> neededBy(CdcConfig config) {
-    Set<String> needed = new HashSet<>(OF_AN_EVENT);
-    needed.addAll(RoutedColumns.names(config));
-    if (new ConnectorModel(config.given())
-        .transforms().stream()
-            .anyMatch(smt -> Boolean.parseBoolean(smt.setting("created.at.header", "")))) {
-      needed.add("created_at");
-    }
-    return needed;
-  }
+  private record Found(String name, ColumnType type, Column definition) {}
 
-  /** Begins a transaction that locks the outbox, and returns its published and needed columns. */
-  static VisibleColumns begin(
-      CdcConnection database, OutboxName outbox, String publication, Set<String> needed)
+  static VisibleColumns read(CdcConnection database, Outbox outbox, CdcConfig config)
       throws SQLException {
-    Map<String, ColumnType> types = new LinkedHashMap<>();
-    Map<String, Integer> modifiers = new HashMap<>();
-    String sql =
-        BEGIN.formatted(outbox.quotedName(), database.major() >= 15 ? HAS_ITS_SCHEMA : "false");
-    try (PreparedStatement statement = database.jdbc().prepareStatement(sql)) {
-      // A statement that the server has prepared would fail after a column was added.
-      statement.unwrap(PGStatement.class).setPrepareThreshold(0);
-      statement.setString(1, publication);
-      statement.setString(2, outbox.quotedName());
-      boolean isQuery = statement.execute();
-      while (!isQuery) {
-        isQuery = statement.getMoreResults();
-      }
-      PgResultSet columns = statement.getResultSet().unwrap(PgResultSet.class);
-      for (int i = 1; i <= columns.getMetaData().getColumnCount(); i++) {
-        types.put(
-            columns.getMetaData().getColumnLabel(i), ColumnType.withOid(columns.getColumnOID(i)));
-      }
-      statement.getMoreResults();
-      ResultSet row = statement.getResultSet();
-      while (row.next()) {
-        if (row.getBoolean(3) || needed.contains(row.getString(1))) {
-          modifiers.put(row.getString(1), row.getInt(2));
-        }
-      }
+    String version =
+        database.one("SELECT " + VERSION.formatted(outbox.oid()), row -> row.getString(1));
+    VisibleColumns visible = new VisibleColumns(new LinkedHashMap<>(), new HashMap<>(), version);
+    for (Found found :
+        database.query(
+            COLUMNS.formatted(database.major() >= 15 ? HAS_ITS_SCHEMA : "false"),
+            row ->
+                new Found(
+                    row.getString(1),
+                    ColumnType.withOid(row.getInt(2)),
+                    new Column(row.getBoolean(3), row.getString(4), row.getInt(5))),
+            outbox.oid(),
+            RoutedColumns.neededBy(config).toArray(String[]::new),
+            config.publication())) {
+      visible.types.put(found.name, found.type);
+      visible.definitions.put(found.name, found.definition);
     }
-    types.keySet().retainAll(modifiers.keySet());
-    return new VisibleColumns(types, modifiers);
+    return visible;
   }
 }

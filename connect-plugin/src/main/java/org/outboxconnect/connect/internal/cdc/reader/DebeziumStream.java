@@ -18,11 +18,11 @@ import org.apache.kafka.connect.source.SourceTask;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
@@ -105,13 +105,18 @@ public final class DebeziumStream implements ChangeStream {
     return Class.forName(className).asSubclass(type).getConstructor().newInstance();
   }
 
-  /** Starts streaming at the slot's position. */
+  /**
+   * Starts streaming at the slot's position.
+   *
+   * @param followsWal whether {@link #completeLsn} has to advance while no change arrives
+   */
   public static DebeziumStream start(
       CdcConfig config,
       boolean fast,
       SourceTaskContext context,
       CdcConnection database,
-      Position.Origin origin)
+      Position.Origin origin,
+      boolean followsWal)
       throws SQLException {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);
     Map<String, String> settings = config.forDebezium();
@@ -144,9 +149,7 @@ public final class DebeziumStream implements ChangeStream {
                   ? FastPath.task(config, settings)
                   : (SourceTask) connector().taskClass().getConstructor().newInstance(),
               unrelated,
-              fast || config.isOneTable()
-                  ? new ReplicationTap(settings, config.isOneTable())
-                  : null,
+              fast || followsWal ? new ReplicationTap(settings, followsWal) : null,
               origin,
               config.sourcePartition());
     } catch (ReflectiveOperationException e) {
@@ -207,18 +210,7 @@ public final class DebeziumStream implements ChangeStream {
     List<SourceRecord> positioned = new ArrayList<>(changes.size());
     for (SourceRecord change : changes) {
       previous = previous.next(change.sourceOffset(), origin);
-      positioned.add(
-          new SourceRecord(
-              partition,
-              previous,
-              change.topic(),
-              change.kafkaPartition(),
-              change.keySchema(),
-              change.key(),
-              change.valueSchema(),
-              change.value(),
-              change.timestamp(),
-              change.headers()));
+      positioned.add(ChangeEvents.withOffset(change, partition, previous));
     }
     return positioned;
   }
@@ -229,14 +221,8 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   @Override
-  public void verify(Moment moment) throws SQLException {
-    unrelated.verify(moment);
-  }
-
-  /** Only the task of the fast path can tell. */
-  @Override
-  public boolean mayHaveDroppedChanges() {
-    return !(task instanceof FastPath.Task fast) || fast.hasDroppedChanges();
+  public void verify(long publishedTables) throws SQLException {
+    unrelated.verify(publishedTables);
   }
 
   @Override

@@ -23,13 +23,6 @@ public final class FastPath {
   private static final Logger LOG = LoggerFactory.getLogger(FastPath.class);
   private static final String PACKAGE = FastPath.class.getPackageName() + ".fast.";
 
-  /** What the fast path's task offers beyond Debezium's. */
-  public interface Task {
-
-    /** Whether Debezium has dropped a change because its table is excluded. */
-    boolean hasDroppedChanges();
-  }
-
   private FastPath() {}
 
   /** Whether the fast path can be used. It logs the answer. */

@@ -6,7 +6,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
-import org.outboxconnect.connect.internal.cdc.store.Moment;
 
 /**
  * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them.
@@ -40,7 +39,7 @@ final class UnrelatedTables {
   private final CdcConfig config;
   private final Set<String> excluded = new HashSet<>();
   private boolean publishesAllTables;
-  private Moment verifiedAt = Moment.NEVER;
+  private long verifiedTables;
 
   UnrelatedTables(CdcConnection database, CdcConfig config) {
     this.database = database;
@@ -81,15 +80,13 @@ final class UnrelatedTables {
    * change to Connect, so the slot has not advanced past them. The exception makes the task
    * reconnect with a new exclude list, and the slot then delivers the skipped changes again.
    */
-  void verify(Moment moment) throws SQLException {
-    if (publishesAllTables
-        ? !moment.equals(verifiedAt)
-        : moment.publishedTables() != verifiedAt.publishedTables()) {
+  void verify(long publishedTables) throws SQLException {
+    if (publishedTables != verifiedTables) {
       if (wanted().stream().anyMatch(excluded::contains)) {
         throw new SQLException(
             "The publication contains a table that Debezium's current filter excludes", "55000");
       }
-      verifiedAt = moment;
+      verifiedTables = publishedTables;
     }
   }
 

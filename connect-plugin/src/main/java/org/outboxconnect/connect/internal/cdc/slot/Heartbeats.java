@@ -3,36 +3,27 @@ package org.outboxconnect.connect.internal.cdc.slot;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RunOffset;
 import org.outboxconnect.connect.internal.delivery.gate.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Decides when the relay's next heartbeat is due, and which progress that heartbeat reports.
- *
- * <p>The relay inserts a heartbeat into the database, later reads it from the slot, and sends it to
- * Kafka. Once Kafka has acknowledged that heartbeat and every earlier record, the heartbeat's
- * commit time becomes the <i>acknowledged time</i>. The relay writes the latest acknowledged time
- * to the database with each new heartbeat. The view {@code outbox_status} can thus show the relay's
- * progress without waiting for Connect's offset flush.
- *
- * <p>Without a slot, the relay creates the heartbeat record itself. Its time is the start of the
- * last complete pass over the tables.
+ * Decides when the relay's next heartbeat is due, and which progress it reports. Each heartbeat
+ * begins a {@link Round}. Once Kafka has that round's events and all earlier ones, its start is the
+ * <i>acknowledged time</i>, which the next heartbeat writes to the database for {@code
+ * outbox_status}.
  */
 public final class Heartbeats {
 
-  private record Sent(Receipt receipt, long commitMicros) {}
+  /** A round whose records are queued, with the last number among them. */
+  public record Sent(Round round, Receipt receipt, Optional<RunOffset.Numbered> number) {}
 
   private final Duration interval;
   private final Ticker ticker;
   private final Deque<Sent> inFlight = new ArrayDeque<>();
   private long acknowledgedMicros;
-  private final AtomicLong storedMicros = new AtomicLong();
   private long reportedMicros;
   private long nextNanos;
 
@@ -42,26 +33,18 @@ public final class Heartbeats {
     this.nextNanos = ticker.nanos();
   }
 
-  /**
-   * Notes the heartbeats among the records that the relay is sending to Kafka. The receipt shows
-   * when Kafka has acknowledged the records up to each heartbeat.
-   */
-  public void sent(List<SourceRecord> records, Receipt receipt) {
-    for (SourceRecord record : records) {
-      if (ChangeEvents.isHeartbeat(record)) {
-        inFlight.add(new Sent(receipt.upTo(record), Position.of(record).commitMicros()));
-      }
-    }
+  public void sent(Sent round) {
+    inFlight.add(round);
   }
 
-  /**
-   * Takes the acknowledged time from an offset that Connect has stored. This is needed if the task
-   * cannot track each acknowledgment, as with {@code transaction.boundary=interval}.
-   */
-  public void stored(Position offset) {
-    // The offset can lie in the middle of a database transaction, so Kafka may have only some of
-    // that transaction's records. Therefore use the time just before the transaction's commit.
-    storedMicros.set(offset.commitMicros() - 1);
+  /** Returns the latest round that Kafka has acknowledged since the last call. */
+  public Optional<Sent> takeDelivered() {
+    Sent latest = null;
+    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
+      latest = inFlight.removeFirst();
+      acknowledgedMicros = latest.round.start().micros();
+    }
+    return Optional.ofNullable(latest);
   }
 
   /**
@@ -71,14 +54,6 @@ public final class Heartbeats {
    * shows the progress in the status sooner.
    */
   public boolean isDue() {
-    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
-      acknowledgedMicros = inFlight.removeFirst().commitMicros;
-    }
-    // If Connect has stored an offset since the last call, its time becomes the acknowledged time.
-    // That holds even if the offset's time is the earlier one. The database server's clock can be
-    // set back, so a newer offset can have an earlier time.
-    long stored = storedMicros.getAndSet(0);
-    acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0
         || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
   }

@@ -1,6 +1,4 @@
-/**
- * Decides where the relay resumes in the slot after it connects, and when it writes a heartbeat.
- */
+/** Decides when the slot is streamed and advanced, and when the relay writes a heartbeat. */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.slot;
 

@@ -1,11 +1,10 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
 import java.sql.SQLException;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's access to the database, through one connection to one server. Threads may share
- * an instance.
+ * The CDC relay's access to the database, through two connections. One has the reader's lock, and
+ * serves the events. The other serves the checks and the settling. Threads may share an instance.
  *
  * <p>A <em>session</em> of the relay (the class {@code Session}) begins when the relay connects,
  * and lasts until a failure. Each session has its own instance of this interface. An instance never
@@ -21,8 +20,7 @@ public interface CdcStore extends AutoCloseable {
 
   /**
    * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A statement that
-   * waits blocks this instance's only connection. The relay has to run queries on that connection
-   * before it sends new events, so a longer wait would delay those events.
+   * waits blocks its connection, so a longer wait would delay the events of other outboxes.
    *
    * @return false if the work has ended early because it could not get a lock. This instance is
    *     still usable in that case
@@ -34,9 +32,6 @@ public interface CdcStore extends AutoCloseable {
    * outbox_registry}. Throws if a check finds a problem, except for a {@link Findings#streamFault}.
    */
   Findings register() throws SQLException;
-
-  /** Whether the publication has only a share of an outbox's aggregates. */
-  boolean isShard() throws SQLException;
 
   /**
    * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
@@ -52,24 +47,19 @@ public interface CdcStore extends AutoCloseable {
 
   PendingStore pendingRows();
 
-  /** Opens the second connection, which ends with this instance. Call it once. */
-  SettleStore openSettling() throws SQLException;
+  SettleStore settling();
 
-  Catalog catalog();
+  RunStore runs();
 
-  /**
-   * Returns access to the held events of an installation, and makes the given session the only one
-   * that may add to those events. A <i>held event</i> is an event that the relay keeps in a table
-   * in order to send it later. An installation is a schema in which the outbox migrations ran.
-   */
-  HeldStore takeHeld(String installation, String session) throws SQLException;
+  /** Returns access to the held events of an installation. */
+  HeldStore held(String installation);
 
-  /** Starts streaming at the slot's position. */
-  ChangeStream stream(Position.Origin origin) throws SQLException;
+  /** Starts streaming at the slot's position, which can take seconds. */
+  LiveChanges stream() throws SQLException;
 
   /**
-   * Registers an action that runs when the database server shuts down, or when that server has
-   * ended the replication stream. The action runs even if Connect is not polling the task.
+   * Registers an action that runs when the database server shuts down, even if Connect is not
+   * polling the task.
    */
   void onShutdown(Runnable action);
 

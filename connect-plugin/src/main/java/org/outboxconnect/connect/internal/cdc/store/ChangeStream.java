@@ -26,23 +26,15 @@ public interface ChangeStream extends AutoCloseable {
   }
 
   /**
-   * Throws if the stream may have omitted a change that was written to an outbox before the given
-   * moment.
+   * Throws if the stream may have omitted a change that was written to an outbox. The argument is a
+   * hash of the publication's tables.
    *
    * <p>When the relay connects, it gives Debezium a list of tables to exclude, because those tables
    * are unrelated to any outbox. If a table on that list is later added to the publication,
    * Debezium still omits the table's changes. The exception makes the task reconnect with a new
    * list, and the slot then redelivers the omitted changes.
    */
-  default void verify(Moment moment) throws SQLException {}
-
-  /**
-   * Whether the reader may have dropped a change that the server has sent before the polled ones.
-   * If so, call {@link #verify} before those changes are sent.
-   */
-  default boolean mayHaveDroppedChanges() {
-    return false;
-  }
+  default void verify(long publishedTables) throws SQLException {}
 
   /** Lets the slot advance to the commit LSN of a position. Any thread may call it. */
   void confirm(Position position) throws SQLException, InterruptedException;

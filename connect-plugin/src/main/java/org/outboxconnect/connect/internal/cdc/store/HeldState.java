@@ -1,8 +1,8 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
 /**
- * Says what a held event waits for. Here, a held event is an event that the CDC relay has stored in
- * the table {@code outbox_held} instead of sending it, so the term includes parked events.
+ * Says what a held event waits for. Here, a held event is a row that the CDC relay has listed in
+ * {@code outbox_held} instead of sending it, so the term includes parked events.
  */
 public enum HeldState {
   /** The relay cannot send the event, which waits for an operator to retry or discard it. */

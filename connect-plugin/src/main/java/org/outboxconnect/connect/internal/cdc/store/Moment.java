@@ -1,10 +1,4 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
-/**
- * The state of the PostgreSQL server at one moment: the end of the WAL, the server's clock, and a
- * hash of the publication's tables, which changes whenever a table is added, renamed or removed.
- */
-public record Moment(long lsn, long micros, long publishedTables) {
-
-  public static final Moment NEVER = new Moment(0, 0, 0);
-}
+/** The end of a server's flushed WAL, and the server's clock in microseconds since 1970. */
+public record Moment(long lsn, long micros) {}

@@ -19,12 +19,29 @@ public record SchemaHistory(List<Migration> migrations) {
    */
   private static final Map<String, List<String>> DROPPED_COLUMNS =
       Map.of(
-          "outbox_registry", List.of("messages_until", "retired_after", "publication_entry"),
-          "outbox_held", List.of("transaction_id", "relation", "change"),
-          "outbox_slots", List.of("decodable_with", "in_repair", "relay_lsn"),
-          "outbox_held_slots", List.of("session_place"),
+          "outbox_registry",
+          List.of("messages_until", "retired_after", "publication_entry"),
+          "outbox_held",
+          List.of(
+              "transaction_id",
+              "relation",
+              "change",
+              "place",
+              "lsn",
+              "column_names",
+              "column_types",
+              "column_texts",
+              "bytes",
+              "stored_lsn",
+              "is_first"),
+          "outbox_unsettled",
+          List.of("transaction_id"),
+          "outbox_slots",
+          List.of("decodable_with", "in_repair", "relay_lsn", "dropped_lsn", "dropped_at"),
+          "outbox_held_slots",
+          List.of("session_place", "relay_session", "last_place"),
           "outbox_baselines",
-              List.of("history_after", "history_until", "history_writers", "history_lsn"));
+          List.of("history_after", "history_until", "history_writers", "history_lsn"));
 
   /** The history of the outbox. */
   public static final SchemaHistory OUTBOX = parse(SchemaFiles.read("outbox-history.txt"));

@@ -1,7 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.reader.fast;
 
 import io.debezium.connector.postgresql.connection.Lsn;
-import io.debezium.connector.postgresql.connection.ReplicationMessage;
 import io.debezium.connector.postgresql.connection.ReplicationStream;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -27,15 +26,12 @@ final class WaitingStream implements ReplicationStream {
   private final ReplicationStream stream;
   private final HandOver handOver;
   private final int idleMillis;
-  private final Runnable onDroppedChange;
 
   private long windowStart = System.nanoTime();
   private long messagesInWindow;
   private boolean isBusy;
 
-  WaitingStream(
-      ReplicationStream stream, HandOver handOver, int idleMillis, Runnable onDroppedChange) {
-    this.onDroppedChange = onDroppedChange;
+  WaitingStream(ReplicationStream stream, HandOver handOver, int idleMillis) {
     this.stream = stream;
     this.handOver = handOver;
     this.idleMillis = idleMillis;
@@ -97,7 +93,7 @@ final class WaitingStream implements ReplicationStream {
 
   private boolean next(ReplicationMessageProcessor processor)
       throws SQLException, InterruptedException {
-    boolean found = stream.readPending(notingDroppedChanges(processor));
+    boolean found = stream.readPending(processor);
     if (found) {
       messagesInWindow++;
     }
@@ -107,17 +103,7 @@ final class WaitingStream implements ReplicationStream {
   @Override
   public void read(ReplicationMessageProcessor processor)
       throws SQLException, InterruptedException {
-    stream.read(notingDroppedChanges(processor));
-  }
-
-  /** Debezium's decoder replaces each change of an excluded table with a placeholder. */
-  private ReplicationMessageProcessor notingDroppedChanges(ReplicationMessageProcessor processor) {
-    return message -> {
-      if (message instanceof ReplicationMessage.NoopMessage) {
-        onDroppedChange.run();
-      }
-      processor.process(message);
-    };
+    stream.read(processor);
   }
 
   @Override

@@ -16,17 +16,15 @@ import java.lang.reflect.Proxy;
 import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.connect.internal.cdc.reader.FastPath;
 
 /**
  * A variant of Debezium's task that wakes up as soon as changes arrive, instead of sleeping for
  * fixed intervals.
  */
-public final class WakingTask extends PostgresConnectorTask implements FastPath.Task {
+public final class WakingTask extends PostgresConnectorTask {
 
   private final HandOver handOver;
   private final int idleMillis;
-  private volatile boolean hasDroppedChanges;
 
   /**
    * Creates the task.
@@ -72,18 +70,12 @@ public final class WakingTask extends PostgresConnectorTask implements FastPath.
               try {
                 Object result = method.invoke(connection, arguments);
                 return result instanceof ReplicationStream stream
-                    ? new WaitingStream(
-                        stream, handOver, idleMillis, () -> hasDroppedChanges = true)
+                    ? new WaitingStream(stream, handOver, idleMillis)
                     : result;
               } catch (InvocationTargetException failure) {
                 throw failure.getTargetException();
               }
             });
-  }
-
-  @Override
-  public boolean hasDroppedChanges() {
-    return hasDroppedChanges;
   }
 
   @Override

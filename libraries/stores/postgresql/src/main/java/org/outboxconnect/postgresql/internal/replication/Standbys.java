@@ -11,11 +11,8 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 /**
  * Checks how much WAL has reached the standbys that can take over a slot after a failover.
  *
- * <p>Such a standby keeps a synchronized copy of the slot. Suppose that the relay stores an event
- * in {@code outbox_held}, and that the slot then advances past the event. The standby's copy of the
- * slot could advance too, before the standby has received the table's new row. If the standby were
- * promoted at that moment, it would have the event neither in the slot nor among the held events.
- * The slot may therefore advance only after all of these standbys have received the row.
+ * <p>A failover to such a standby undoes what it has not received. The relay therefore waits for
+ * them before Kafka gets a record that relies on a row.
  *
  * @param installation the quoted name of the schema in which Outbox Connect is installed
  */
