@@ -1,10 +1,7 @@
 package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.compatibility.Backoff.await;
 
-import java.sql.Connection;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +17,9 @@ class PartialUpgradeIT {
   /** The first migration that refuses until the stored events are converted. */
   private static final int NEEDS_CONVERSION = 37;
 
+  /** The migration from which only the current plugin reads a slot. */
+  private static final int NEEDS_THIS_PLUGIN = 46;
+
   private Pipeline pipeline;
 
   @AfterEach
@@ -31,77 +31,26 @@ class PartialUpgradeIT {
 
   /** The starter applies the migrations while the released plugin is running. */
   @Test
-  void should_keep_delivering_if_the_database_is_upgraded_before_the_plugin() throws Exception {
+  void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
     runRelease(Release.LATEST);
-    migrateUnderLoad(Integer.MAX_VALUE);
+    migrateUnderLoad(NEEDS_THIS_PLUGIN);
     pipeline.upgrade();
-    pipeline.awaitFlow();
+    awaitPolledEvents();
+    pipeline.databases.runHousekeeping();
+    pipeline.relays.restartOneOfEachKind();
+    awaitPolledEvents();
 
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
 
     assertAllDeliveredInOrder();
   }
 
-  /** A connector of 0.9.0 would take a moved row for one that its slot has missed. */
   @Test
-  void should_move_overtaken_rows_only_while_the_current_plugin_runs() throws Exception {
-    runRelease(Release.V0_9_0);
-    pipeline.upgrade();
-    assertThat(overtakeAndCountMoves("released")).containsOnly(0);
-
-    pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
-    assertThat(overtakeAndCountMoves("current")).allMatch(moves -> moves > 0);
-
-    pipeline.relays.restartOn(Worker.released(Release.V0_9_0), pipeline.relays.shutDown());
-    assertThat(overtakeAndCountMoves("rolled-back")).containsOnly(0);
-  }
-
-  /**
-   * Lets transactions overtake each other in each outbox with slots, and requires that their events
-   * arrive once and in the order of the commits. Returns how many rows each outbox has moved.
-   */
-  private List<Integer> overtakeAndCountMoves(String prefix) throws Exception {
-    pipeline.writers.writeToAll();
-    pipeline.topics.awaitDelivery(pipeline.writers.committed()); // Each relay has registered.
-    List<Event> committed = new ArrayList<>();
-    List<Integer> moves = new ArrayList<>();
-    Database admin = pipeline.databases.producerAdmin;
-    for (Outbox outbox : Outbox.WITH_SLOTS) {
-      try (Connection slow = pipeline.databases.writer.dataSource().getConnection();
-          Connection fast = pipeline.databases.writer.dataSource().getConnection()) {
-        slow.setAutoCommit(false);
-        fast.setAutoCommit(false);
-        for (int n = 0; n < 50; n++) {
-          Event last = outbox.event("RETAINED", prefix + n);
-          Event first = outbox.event("RETAINED", prefix + n);
-          pipeline.releasedClient.write(slow, last);
-          pipeline.releasedClient.write(fast, first);
-          fast.commit();
-          slow.commit();
-          committed.addAll(List.of(first, last));
-        }
-      }
-      String rows = "SELECT 1 FROM %s WHERE ".formatted(outbox.qualifiedName());
-      await("settled rows")
-          .atMost(UpgradeIT.TIMEOUT)
-          .until(() -> admin.column(rows + "published_at IS NULL").isEmpty());
-      String moved = "first_position IS NOT NULL AND aggregate_id LIKE '%s%%'".formatted(prefix);
-      moves.add(admin.column(rows + moved).size());
-    }
-    pipeline.writers.writeToAll();
-    pipeline.topics.awaitDelivery(pipeline.writers.committed());
-    pipeline.topics.awaitDelivery(committed);
-    pipeline.topics.assertInOrder(committed);
-    assertThat(pipeline.topics.repeated(committed)).as("duplicates").isEmpty();
-    return moves;
-  }
-
-  @Test
-  void should_keep_delivering_if_the_plugin_is_upgraded_before_the_database() throws Exception {
+  void should_lose_nothing_if_the_plugin_is_upgraded_before_the_database() throws Exception {
     runRelease(Release.LATEST);
     pipeline.writers.startLoad();
     pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
-    pipeline.awaitFlow();
+    awaitPolledEvents();
 
     pipeline.upgrade();
 

@@ -20,8 +20,8 @@ class ReleasedRecordsIT {
   private static final Release RELEASE = Release.LATEST;
   private static final String TOPIC = Outbox.DEFAULT.explicitTopic();
   private static final String EXPLICIT_TOPICS = "transforms.guard.explicit.topics";
-  private static final String BASELINE =
-      "SELECT baseline FROM outbox_baselines JOIN pg_replication_slots USING (slot_name) WHERE slot_name = 'outbox' AND active AND baseline < 1e18";
+  private static final String IS_STREAMING =
+      "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'";
 
   private record Records(List<String> fromSlot, List<String> fromTable, List<String> held) {}
 
@@ -58,9 +58,7 @@ class ReleasedRecordsIT {
     try (Topics topics = new Topics(Servers.kafka())) {
       worker.rest().create(connector());
       awaitStreaming();
-      List<String> baseline = admin.column(BASELINE);
       List<String> fromSlot = topics.awaitBytes(write());
-      assertThat(admin.column(BASELINE)).as("the table has supplied none").isEqualTo(baseline);
       stop(worker);
 
       List<UUID> ids = write();
@@ -125,7 +123,9 @@ class ReleasedRecordsIT {
   }
 
   private void awaitStreaming() {
-    await("the stream").atMost(UpgradeIT.TIMEOUT).until(() -> !admin.column(BASELINE).isEmpty());
+    await("the stream")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> !admin.column(IS_STREAMING).isEmpty());
   }
 
   private void stop(Worker worker) {

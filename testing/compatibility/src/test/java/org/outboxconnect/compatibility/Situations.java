@@ -80,10 +80,11 @@ final class Situations {
         cdc("parked event")
             .after(
                 """
-                INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, reason,
-                  attempts, column_names, column_types, column_texts, bytes)
-                VALUES ('outbox', 1, 'outbox', gen_random_uuid(), pg_current_wal_lsn(), now(), 'order.events', 'parked',
-                  'RecordTooLargeException', 1, '{}', '{}', '{}', 0)
+                INSERT INTO outbox_held SELECT * FROM jsonb_populate_record(NULL::outbox_held, jsonb_build_object(
+                  'slot_name', 'outbox', 'outbox_table', 'outbox', 'event_id', gen_random_uuid(), 'row_position', 1, 'aggregate_hash', 1,
+                  'committed_at', now(), 'first_at', now(), 'last_at', now(), 'topic', 'order.events', 'state', 'parked',
+                  'reason', 'RecordTooLargeException', 'attempts', 1, 'is_refused', false, 'holds_topic', false)
+                  || '{"place": 1, "is_first": true, "bytes": 0, "column_names": [], "column_types": [], "column_texts": []}')
                 """)
             .is(Condition.EVENTS_PARKED),
         cdc("quarantined events")

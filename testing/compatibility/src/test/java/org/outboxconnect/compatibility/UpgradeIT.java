@@ -158,7 +158,7 @@ abstract class UpgradeIT {
   /** Leaves a moved row in each outbox, and an event that only its slot still has. */
   private void leaveMovedAndRemovedRows(Database producer) throws Exception {
     for (Outbox outbox : Outbox.WITH_SLOTS) {
-      writers.writeOvertaken(outbox);
+      writers.writeOvertaken(outbox.events().getFirst(), outbox.events().getFirst());
       String moved = "%s WHERE first_position IS NOT NULL AND published_at IS NULL";
       awaitRows(producer, moved.formatted(outbox.qualifiedName()), 1);
     }
@@ -206,11 +206,16 @@ abstract class UpgradeIT {
               "transaction_id",
               "relation",
               "change",
-              "row_position"));
+              "row_position",
+              "place",
+              "lsn",
+              "stored_lsn",
+              "is_first",
+              "bytes",
+              "column_names",
+              "column_types",
+              "column_texts"));
       tables.add(StoredRows.read(producer, "outbox_quarantined", "true"));
-    }
-    if (hasMovedAndRemovedRows()) {
-      tables.add(StoredRows.read(producer, "outbox_removed", "true"));
     }
     for (String table : List.of("inbox", "inbox_progress", "inbox_parked")) {
       tables.add(StoredRows.read(databases.consumerAdmin, table, "true"));
@@ -302,17 +307,13 @@ abstract class UpgradeIT {
   }
 
   @Test
-  void should_register_the_current_relays_and_report_only_a_real_gap() throws Exception {
-    // The login that migrates can insert and delete rows, so a dropped slot may have had its
-    // events.
-    String ofDroppedSlot = release.keepsRows() ? " gap" : "";
-
+  void should_register_the_current_relays_and_report_no_gap() throws Exception {
     assertThat(
             databases.producerAdmin.column(
-                "SELECT concat_ws(' ', outbox_table, relay, CASE WHEN possible_gap ~ 'roles can: migrator' THEN 'gap' ELSE possible_gap END) FROM outbox_status"))
+                "SELECT concat_ws(' ', outbox_table, relay, possible_gap) FROM outbox_status"))
         .containsExactlyInAnyOrder(
             "public.outbox cdc",
-            "billing.invoice_events cdc" + ofDroppedSlot,
+            "billing.invoice_events cdc",
             "shipping.shipment_events cdc",
             "public.mail_events polling");
   }
@@ -331,19 +332,6 @@ abstract class UpgradeIT {
                 .containsOnlyKeys(releasedOffsets.keySet())
                 .allSatisfy((partition, offset) ->
                     assertThat(offset).as(partition).isNotEqualTo(before.get(partition))));
-  }
-
-  @Test
-  void should_keep_the_last_held_event_in_the_offsets() {
-    assumeTrue(hasLastHeldInOffsets(), "the release does not store it");
-
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> {
-          Map<String, JsonNode> offsets = relays.offsets();
-          assertThat(offsets.values()).doesNotContainAnyElementsOf(releasedOffsets.values());
-          assertThat(lastHeld(offsets)).isGreaterThanOrEqualTo(lastHeld(releasedOffsets));
-        });
   }
 
   @Test

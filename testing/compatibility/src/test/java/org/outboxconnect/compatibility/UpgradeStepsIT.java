@@ -95,7 +95,6 @@ class UpgradeStepsIT {
     if (loss == SlotLoss.BEFORE_THE_UPGRADE) {
       released.rest().resume(connector);
     }
-    awaitFlow(); // The released connector delivers on the new schema.
     StoredConnectors stored = stopReleasedWorker();
     if (loss == SlotLoss.WHILE_THE_PLUGIN_IS_REPLACED) {
       loseSlot();
@@ -111,6 +110,50 @@ class UpgradeStepsIT {
     topics.awaitDelivery(parked);
     topics.assertInOrder(parked);
     assertAllDeliveredInOrder();
+  }
+
+  /** The release sends these events from its slot and from its copies of held events. */
+  @Test
+  void should_keep_the_events_without_rows_in_their_order() throws Exception {
+    run(
+        RELEASE.outboxctlJar(),
+        Servers.environment(Worker.DATABASE),
+        "install --yes --relay cdc --schema public --writer my_service");
+    admin.execute(
+        "GRANT outbox_relay_shop TO relay", "GRANT SELECT, DELETE ON outbox TO my_service");
+    startRelease(preset("outbox-cdc.json").with(GUARD_LIMIT, String.valueOf(Event.PAYLOAD_LIMIT)));
+    writers.startLoad(() -> List.of(event(Writers.DELETED, "mixed"), event("TRANSIENT", "mixed")));
+    List<Event> parked =
+        List.of(
+            writers.write(event(Writers.DELETED, "parked").oversized()),
+            writers.write(event("TRANSIENT", "parked")),
+            writers.write(event(Writers.DELETED, "parked")));
+    Event discarded = writers.write(event(Writers.DELETED, "discarded").oversized());
+    await("the held events")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> admin.column("SELECT 1 FROM outbox_held").size() == parked.size() + 1);
+    admin.execute("SELECT outbox_discard('{%s}')".formatted(discarded.id()));
+    awaitFlow();
+    StoredConnectors stored = stopReleasedWorker();
+    writers.writeOvertaken(event(Writers.DELETED, "overtaken"), event("TRANSIENT", "overtaken"));
+    assertThat(
+            admin.column(
+                "SELECT 1 FROM outbox WHERE aggregate_id = 'overtaken' AND first_position IS NULL"))
+        .as("the overtaken row has not moved, and the other one is gone")
+        .hasSize(1);
+
+    writers.atFullRate(
+        () -> run(Current.outboxctlJar(), Servers.environment(Worker.DATABASE), "install --yes"));
+    startCurrentWorker(stored);
+
+    awaitFlow();
+    assertThat(topics.undelivered(parked)).isEqualTo(parked);
+    outboxctl("install --yes --connector %s --set %s=".formatted(connector, GUARD_LIMIT));
+    outboxctl("parked retry --all --yes");
+    topics.awaitDelivery(parked);
+    topics.assertInOrder(parked);
+    assertAllDeliveredInOrder();
+    assertThat(topics.undelivered(List.of(discarded))).hasSize(1);
   }
 
   @Test

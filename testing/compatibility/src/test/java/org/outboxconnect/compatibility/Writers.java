@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -19,6 +20,9 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Writes events with one client and records which ones were committed. */
 final class Writers implements AutoCloseable {
+
+  /** The mode of an event whose transaction deletes its row, as users of Debezium do. */
+  static final String DELETED = "DELETED";
 
   private final Database database;
   private final Collection<Event> committed = new ConcurrentLinkedQueue<>();
@@ -74,11 +78,10 @@ final class Writers implements AutoCloseable {
   }
 
   /** Commits two events of one aggregate in the opposite order of their inserts. */
-  void writeOvertaken(Outbox outbox) throws SQLException {
-    Event last = outbox.events().getFirst();
+  void writeOvertaken(Event first, Event last) throws SQLException {
     try (Connection slow = connect()) {
       client.write(slow, last);
-      committed.add(write(outbox.events().getFirst()));
+      committed.add(write(first));
       slow.commit();
       committed.add(last);
     }
@@ -189,7 +192,14 @@ final class Writers implements AutoCloseable {
 
   private void commit(Connection connection, Event event) throws SQLException {
     boolean isReplaced = hasLeftWalMessage && event.mode().equals("WAL_MESSAGE");
-    client.write(connection, isReplaced ? event.withMode("TRANSIENT") : event);
+    if (event.mode().equals(DELETED)) {
+      client.write(connection, event.withMode("RETAINED"));
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("DELETE FROM %s WHERE id = '%s'".formatted(event.table(), event.id()));
+      }
+    } else {
+      client.write(connection, isReplaced ? event.withMode("TRANSIENT") : event);
+    }
     connection.commit();
   }
 

@@ -76,7 +76,8 @@ public final class OutboxctlBenchmark implements Benchmark {
   }
 
   private double replay(RetainedOutbox outbox) throws Exception {
-    outbox.run("DELETE FROM outbox WHERE jsonb_exists(headers, '__outbox.eventId')");
+    outbox.run(
+        "DELETE FROM outbox WHERE jsonb_exists(headers, '__outbox.eventId') AND published_at IS NOT NULL");
     outbox.run("VACUUM ANALYZE outbox, outbox_replay_queue");
     long before = outbox.awaitRecords(0);
     long start = System.nanoTime();

@@ -139,6 +139,10 @@ final class Contenders implements AutoCloseable {
     return new LiveDatabase(stack(contender).postgres(), contender.label());
   }
 
+  void addIdleOutboxes(Contender contender, int count) throws IOException, SQLException {
+    ((OursSide) side(contender)).addIdleOutboxes(stack(contender).postgres(), count);
+  }
+
   /**
    * Measures latency at a steady rate, and prints the CPU time of each group of threads beside it.
    * That profile shows why a measurement was slow.

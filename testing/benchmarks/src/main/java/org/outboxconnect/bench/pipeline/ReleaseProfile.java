@@ -2,6 +2,7 @@ package org.outboxconnect.bench.pipeline;
 
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.outboxconnect.bench.relay.RunningRelay;
@@ -12,6 +13,8 @@ public final class ReleaseProfile {
   private static final int PER_SECOND = 500;
   private static final int WARM_UP_EVENTS = 40 * PER_SECOND;
   private static final int EVENTS = 5 * PER_SECOND;
+
+  private static final int MANY_OUTBOXES = 50;
 
   private record Turn(double p50Millis, LiveDatabase.Cost cost) {}
 
@@ -27,13 +30,18 @@ public final class ReleaseProfile {
               contenders.measure(
                   Contender.RELEASED,
                   released -> {
-                    ours.warmUp(WARM_UP_EVENTS, PER_SECOND);
-                    released.warmUp(WARM_UP_EVENTS, PER_SECOND);
-                    for (int pair = 1; pair <= pairs; pair++) {
-                      print(
-                          pair,
-                          turn(contenders, Contender.OURS, ours),
-                          turn(contenders, Contender.RELEASED, released));
+                    for (int added : List.of(0, MANY_OUTBOXES - 1)) {
+                      contenders.addIdleOutboxes(Contender.OURS, added);
+                      contenders.addIdleOutboxes(Contender.RELEASED, added);
+                      ours.warmUp(WARM_UP_EVENTS, PER_SECOND);
+                      released.warmUp(WARM_UP_EVENTS, PER_SECOND);
+                      for (int pair = 1; pair <= pairs; pair++) {
+                        print(
+                            pair,
+                            1 + added,
+                            turn(contenders, Contender.OURS, ours),
+                            turn(contenders, Contender.RELEASED, released));
+                      }
                     }
                     return pairs;
                   }));
@@ -52,12 +60,14 @@ public final class ReleaseProfile {
     }
   }
 
-  private static void print(int pair, Turn ours, Turn released) {
+  private static void print(int pair, int outboxes, Turn ours, Turn released) {
     System.out.printf(
         Locale.ROOT,
-        "PAIR  %d ours / released: p50 latency %.2f, PostgreSQL's CPU time %.2f, WAL %.3f%n",
+        "PAIR  %d with %d outboxes, ours / released: p50 latency %.2f ms / %.2f ms, PostgreSQL's CPU time %.2f, WAL %.3f%n",
         pair,
-        ours.p50Millis / released.p50Millis,
+        outboxes,
+        ours.p50Millis,
+        released.p50Millis,
         ours.cost.cpuMicros() / released.cost.cpuMicros(),
         (double) ours.cost.walBytes() / released.cost.walBytes());
   }

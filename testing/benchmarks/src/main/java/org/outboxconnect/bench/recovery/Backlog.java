@@ -57,10 +57,7 @@ final class Backlog {
     write(0, parked);
     outage.await("SELECT count(*) = %d FROM outbox_held".formatted(parked));
     write(parked, size);
-    outage.await("SELECT last_place >= %d FROM outbox_held_slots".formatted(size));
-    outage.await(
-        "SELECT count(*) = %d AND max(lsn) < (SELECT confirmed_flush_lsn FROM pg_replication_slots) FROM outbox_held"
-            .formatted(size));
+    outage.await("SELECT added >= %d FROM outbox_held_slots".formatted(size));
     outage.stop();
     outage.resetTopicSetting(SIZE_LIMIT);
     outage.execute("VACUUM ANALYZE outbox, outbox_held");

@@ -24,8 +24,8 @@ public class OursSide extends PackagedSide implements SlotSide {
    */
   private static final String IS_SETTLED =
       """
-      SELECT relay <> 'cdc' OR (SELECT coalesce(first_position, position) FROM outbox WHERE published_at IS NULL ORDER BY position DESC LIMIT 1)
-        IS NOT DISTINCT FROM (SELECT row_position FROM outbox_held ORDER BY slot_name DESC, place DESC LIMIT 1)
+      SELECT relay <> 'cdc' OR (SELECT position FROM outbox WHERE published_at IS NULL ORDER BY position DESC LIMIT 1)
+        IS NOT DISTINCT FROM (SELECT row_position FROM outbox_held ORDER BY outbox_table DESC, row_position DESC LIMIT 1)
       FROM outbox_registry WHERE outbox_table = 'outbox'::regclass\
       """;
 
@@ -63,14 +63,24 @@ public class OursSide extends PackagedSide implements SlotSide {
       // The previous run's slot was dropped, and its connector may have been of the other class.
       statement.execute("SELECT outbox_set_relay('unknown')");
       forgetDataFiles(statement);
-      // This also records the slot's baseline. Without it, a backlog would come from the table.
       apply(SchemaScripts.ADMIN, connection);
     }
   }
 
-  /** Hides the TRUNCATE of the previous run, which could keep the relay from advancing its slot. */
-  void forgetDataFiles(Statement statement) throws SQLException {
-    statement.execute("UPDATE outbox_slots SET published_files = NULL, file_lost_at = NULL");
+  /** Prepares the installation for a new slot. */
+  void forgetDataFiles(Statement statement) throws SQLException {}
+
+  /** Adds outboxes without events to the slot. */
+  public void addIdleOutboxes(PostgresServer postgres, int count) throws SQLException {
+    try (Connection connection = postgres.dataSource(database()).getConnection();
+        Statement statement = connection.createStatement()) {
+      for (int i = 0; i < count; i++) {
+        statement.execute(
+            "SELECT outbox_create('public', 'idle_%1$d', slot_name, publication_name), set_config('outbox.table_name', 'idle_%1$d', false) FROM outbox_registry WHERE outbox_table = 'outbox'::regclass"
+                .formatted(i));
+        apply(SchemaScripts.ADMIN, connection);
+      }
+    }
   }
 
   /** Returns the query for whether the relay has deleted or marked all rows. */

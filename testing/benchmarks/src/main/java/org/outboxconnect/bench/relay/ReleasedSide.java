@@ -46,9 +46,10 @@ public final class ReleasedSide extends OursSide {
     return jars.toArray(URL[]::new);
   }
 
+  /** Hides the TRUNCATE of the previous run, which could keep the relay from advancing its slot. */
   @Override
-  void forgetDataFiles(Statement statement) {
-    // The release does not record them.
+  void forgetDataFiles(Statement statement) throws SQLException {
+    statement.execute("UPDATE outbox_slots SET published_files = NULL, file_lost_at = NULL");
   }
 
   @Override

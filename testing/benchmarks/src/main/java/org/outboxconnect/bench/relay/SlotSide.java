@@ -37,7 +37,7 @@ public interface SlotSide extends RelaySide {
     dropSlot(postgres);
     try (Connection connection = postgres.dataSource(database()).getConnection();
         Statement statement = connection.createStatement()) {
-      statement.execute("TRUNCATE " + tables());
+      statement.execute("SET outbox.marking = on; TRUNCATE " + tables());
     }
   }
 }
