@@ -10606,8 +10606,8 @@ EXECUTE pg_catalog.replace($source$
 -- Gives a row to each of an aggregate's events that an earlier release has stored without one. "events" has the texts of each
 -- event's columns, in the order of delivery, and "position" is the position that the event has or once had.
 --
--- The trigger outbox_order could not see an event without a row, so the positions can have the wrong order. If the function has
--- restored a row, it therefore deals the positions of these events out again. An event whose ID belongs to another row gets a
+-- The trigger outbox_order could not see an event without a row, and did not exist before V40, so the positions can have the
+-- wrong order. The function therefore deals them out again. An event whose ID belongs to another row gets a
 -- new row ID, and keeps its own in the header __outbox.id.
 CREATE FUNCTION outbox_restore_events(outbox regclass, events jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -10622,7 +10622,6 @@ DECLARE
   casts text;
   ids uuid[] := '{}';
   positions bigint[] := '{}';
-  has_restored boolean := false;
 BEGIN
   FOREACH event IN ARRAY events LOOP
     row_id := event ->> 'id';
@@ -10646,7 +10645,6 @@ BEGIN
       SELECT string_agg(quote_ident(attname), ', '), string_agg(format('($1 ->> %L)::%s', attname, format_type(atttypid, atttypmod)), ', ')
       INTO names, casts FROM pg_attribute WHERE attrelid = outbox AND attnum > 0 AND attgenerated = '' AND event ? attname;
       EXECUTE format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s', outbox, names, casts) USING event;
-      has_restored := true;
     END IF;
     CONTINUE WHEN row_position = ANY (positions) AND row_id = ANY (ids);
     ids := ids || row_id;
@@ -10654,7 +10652,12 @@ BEGIN
   END LOOP;
   PERFORM outbox_home.outbox_reinsert(outbox, id, position, new_position)
   FROM unnest(ids, positions, ARRAY(SELECT unnest(positions) ORDER BY 1)) AS dealt (id, position, new_position)
-  WHERE has_restored AND position <> new_position;
+  WHERE position <> new_position;
+EXCEPTION WHEN not_null_violation THEN
+  GET STACKED DIAGNOSTICS names = COLUMN_NAME;
+  RAISE not_null_violation USING
+    MESSAGE = format('A stored event of %s cannot get a row, because it has no value for column %I. No event is lost.', outbox, names),
+    HINT = 'Give that column a default. Then repeat the upgrade, or restart the connector''s task.';
 END
 $function$;
 

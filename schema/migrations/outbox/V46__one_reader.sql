@@ -90,7 +90,14 @@ BEGIN
              WHERE type <> 'OTHER' AND name <> 'first_position') ORDER BY place))
            FROM outbox_held WHERE outbox_table = $1 AND aggregate_hash IN (
              SELECT aggregate_hash FROM outbox_held
-             WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s AS event WHERE (event.id, event.position) = (event_id, row_position)))
+             WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s AS event WHERE (event.id, event.position) = (event_id, row_position))
+             UNION
+             -- The places of the events that the slot has supplied and passed have the order of the commits.
+             SELECT aggregate_hash FROM (
+               SELECT slot_name, aggregate_hash, lsn, row_position < pg_catalog.lag(row_position) OVER (PARTITION BY aggregate_hash ORDER BY place) AS is_late
+               FROM outbox_held WHERE outbox_table = $1) AS held
+             LEFT JOIN pg_catalog.pg_replication_slots AS s ON s.slot_name = held.slot_name
+             GROUP BY 1 HAVING pg_catalog.bool_or(is_late) AND pg_catalog.bool_and(lsn IS NOT NULL AND (lsn >= confirmed_flush_lsn) IS NOT TRUE))
            GROUP BY aggregate_hash$sql$, outbox)
         USING outbox;
         EXIT;

@@ -53,6 +53,19 @@ class RestoredRowsIT {
   }
 
   @Test
+  void should_keep_the_slots_order_of_rows_that_were_written_before_they_could_move() throws SQLException {
+    row(1, "Overtaken");
+    row(2, "First");
+    hold(2, 2, "First", "parked");
+    hold(1, 1, "Overtaken", "queued");
+    database.run("UPDATE outbox_held SET lsn = '0/1'");
+
+    upgrade();
+
+    assertThat(database.texts(HELD)).containsExactly("First parked", "Overtaken queued");
+  }
+
+  @Test
   void should_keep_a_corrected_copy_and_an_event_whose_id_is_taken() throws SQLException {
     row(1, "Original");
     hold(1, 1, "Corrected", "parked");
