@@ -60,30 +60,26 @@ class CapturedEventsIT {
   }
 
   @Test
-  void should_relay_the_backlog_of_an_outbox_that_was_dropped_or_renamed() throws Exception {
+  void should_relay_the_backlog_of_a_renamed_outbox_beside_a_dropped_one() throws Exception {
     database.run("SELECT outbox_create('public', 'dropped'), outbox_create('public', 'renamed')");
     database.install("SET outbox.table_name = dropped");
     database.install("SET outbox.table_name = renamed");
-    database.write("dropped_write", 1, 2);
-    database.write("renamed_write", 3, 4);
+    database.write("renamed_write", 1, 2);
     database.run("DROP TABLE dropped", "ALTER TABLE renamed RENAME TO moved");
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      // The slot names the old table, so its rows are not settled, and come from the new one too.
-      assertThat(task.await(6)).containsExactlyInAnyOrder(1, 2, 3, 4, 3, 4);
+      assertThat(task.await(2)).containsExactly(1, 2);
       task.pollUntil(() -> !database.has("SELECT 1 FROM moved"));
     }
   }
 
   @Test
-  void should_not_pass_an_event_of_an_outbox_that_takes_the_name_of_an_unrelated_table()
-      throws Exception {
+  void should_relay_an_outbox_that_takes_the_name_of_an_unrelated_table() throws Exception {
     database.run("CREATE TABLE unrelated ()", "SELECT outbox_create('public', 'second')");
     database.install("SET outbox.table_name = second");
-    // Without further heartbeats, only the next event can reveal the change.
-    try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings("heartbeat.interval.ms", "10000"))) {
-      task.await(0);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
       database.write("outbox_write", 1, 1);
       task.pollUntil(() -> task.payloads.contains(1));
 
@@ -91,8 +87,7 @@ class CapturedEventsIT {
       database.run("INSERT INTO unrelated VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '2')");
       database.write("outbox_write", 3, 3);
 
-      task.pollUntil(() -> task.payloads.contains(3));
-      assertThat(task.payloads).containsExactly(1, 2, 3);
+      assertThat(task.await(3)).containsExactlyInAnyOrder(1, 2, 3);
     }
   }
 
@@ -212,12 +207,12 @@ class CapturedEventsIT {
         "CREATE TABLE replaced (LIKE moved_again INCLUDING ALL)");
     database.write("replaced_append", 4, 4);
     database.write("daily_append", 5, 5);
-    database.run(
-        "ALTER TABLE daily DETACH PARTITION "
-            + database.texts("SELECT tableoid::regclass FROM daily").get(0));
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      assertThat(task.await(5)).isEqualTo(range(1, 5));
+      assertThat(task.await(4)).containsExactlyInAnyOrder(1, 2, 3, 5).containsSubsequence(1, 2, 3);
+
+      database.run("SELECT outbox_create('public', 'replaced')");
+      assertThat(task.await(5)).hasSize(5).endsWith(4);
     }
   }
 
@@ -243,12 +238,14 @@ class CapturedEventsIT {
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       assertThat(task.await(1)).containsExactly(1);
+      database.requireLiveStream(task);
       database.run("DROP TABLE events", "SELECT outbox_create('public', 'events')");
       database.install("SET outbox.table_name = events");
       database.write("events_write", 2, 2);
       database.write("outbox_write", 3, 3);
 
-      assertThat(task.await(3)).containsExactly(1, 2, 3);
+      assertThat(task.await(3)).containsExactlyInAnyOrder(1, 2, 3);
+      database.awaitStreamed(task, "SELECT events_write('order', 'a', 'Placed', '4')");
     }
   }
 

@@ -1,5 +1,10 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,6 +14,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.OneTableOutboxSource;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.postgres.PostgresServerBuilder;
@@ -38,8 +46,9 @@ public final class CdcDatabase implements AutoCloseable {
     this(version, PostgresServer.builder().installed(version));
   }
 
-  private CdcDatabase(String version, PostgresServerBuilder builder) throws SQLException {
-    server = SERVERS.computeIfAbsent(version, absent -> builder.start(WorkFolder.create()));
+  /** On a server that all callers with this key share. */
+  CdcDatabase(String key, PostgresServerBuilder builder) throws SQLException {
+    server = SERVERS.computeIfAbsent(key, absent -> builder.start(WorkFolder.create()));
     server.createDatabase(name, "migrated", CdcDatabase::migrate);
     admin = connect();
     install();
@@ -48,7 +57,10 @@ public final class CdcDatabase implements AutoCloseable {
   private static void migrate(Connection template) throws SQLException {
     SchemaScripts.OUTBOX.apply(template);
     SchemaScripts.ROLES.apply(template);
-    run(template, "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
+    run(
+        template,
+        "CREATE ROLE relay LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay",
+        "CREATE ROLE small_relay LOGIN REPLICATION PASSWORD 'secret'");
   }
 
   PostgresServer server() {
@@ -98,6 +110,49 @@ public final class CdcDatabase implements AutoCloseable {
   Map<String, String> defaults(String... keysAndValues) {
     Map<String, String> settings = settings(keysAndValues);
     settings.keySet().removeAll(List.of("heartbeat.interval.ms", "poll.interval.ms"));
+    return settings;
+  }
+
+  /** Like {@link #settings}, with the SMTs and the interceptor that parking needs. */
+  Map<String, String> parking(String... keysAndValues) {
+    Map<String, String> settings = settings(keysAndValues);
+    settings.putAll(
+        Map.of(
+            "producer.override.interceptor.classes", "org.outboxconnect.connect.OutboxInterceptor",
+            "transforms", "guard,outbox",
+            "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
+            "transforms.guard.on.violation", "park",
+            "transforms.outbox.table.field.event.key", "aggregate_id",
+            "transforms.outbox.route.by.field", "aggregate_type",
+            "transforms.outbox.route.topic.replacement", "${routedByValue}.events"));
+    return settings;
+  }
+
+  /** Adds a one-table setup, whose schema, slot and publication are named {@code small}. */
+  void installOneTable() throws IOException, SQLException {
+    run("CREATE SCHEMA small");
+    runOneTableFile("schema/one-table/outbox.sql");
+    runOneTableFile(OneTable.REPAIR);
+  }
+
+  void runOneTableFile(String file) throws IOException, SQLException {
+    try (Connection owner = connect()) {
+      run(
+          owner,
+          "SET search_path = small; SET outbox.publication_name = 'small'; SET outbox.service_role = 'relay'",
+          Files.readString(Path.of(System.getProperty("outbox.root"), file)));
+    }
+  }
+
+  /** The settings of the one-table connector, whose role has only LOGIN and REPLICATION. */
+  Map<String, String> oneTable(String... keysAndValues) {
+    Map<String, String> settings = settings(keysAndValues);
+    settings.putAll(
+        Map.of(
+            "connector.class", OneTableOutboxSource.class.getName(),
+            "database.user", "small_relay",
+            "slot.name", "small",
+            "publication.name", "small"));
     return settings;
   }
 
@@ -159,13 +214,47 @@ public final class CdcDatabase implements AutoCloseable {
         .get(0);
   }
 
+  /** The process IDs of the WAL senders that have caught up for a connector. */
+  List<String> senders() throws SQLException {
+    return texts(
+        "SELECT pid FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid WHERE database = current_database() AND application_name = 'Debezium Streaming' AND state = 'streaming'");
+  }
+
   /** Waits until the task streams the slot, and Kafka has every event. */
   void awaitStreaming(DrivenCdcTask task) throws Exception {
-    task.pollUntil(() ->
-        has("SELECT 1 FROM pg_replication_slots WHERE active AND confirmed_flush_lsn IS NOT NULL")
-            && !has("SELECT 1 FROM outbox_baselines WHERE baseline IS NULL")
-            && pending().isEmpty());
+    task.pollUntil(() -> !senders().isEmpty() && pending().isEmpty());
     task.await(0);
+  }
+
+  /**
+   * Repeats a statement that writes one event, until the stream supplies that event. Even beside a
+   * healthy stream, a pass can see a row first.
+   */
+  SourceRecord awaitStreamed(DrivenCdcTask task, String write) throws Exception {
+    task.pollUntil(() -> !senders().isEmpty());
+    task.pollUntil(() -> {
+      int before = task.events.size();
+      run(write);
+      task.pollUntil(() -> task.events.size() > before);
+      return DrivenCdcTask.isStreamed(task.events.getLast());
+    });
+    return task.events.getLast();
+  }
+
+  /** Writes the payload 0 until the stream supplies it. The task does not keep these events. */
+  void requireLiveStream(DrivenCdcTask task) throws Exception {
+    int before = task.events.size();
+    awaitStreamed(task, "SELECT outbox_write('order', 'live', 'Placed', '0')");
+    assertThat(task.payloads.subList(before, task.payloads.size())).containsOnly(0);
+    task.events.subList(before, task.events.size()).clear();
+    task.payloads.subList(before, task.payloads.size()).clear();
+    task.pollUntil(() -> !pending().contains(0));
+  }
+
+  /** Ends the connector's connections, and waits until they are gone. */
+  void disconnectRelay() throws SQLException {
+    run(
+        "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'relay' AND datname = current_database()");
   }
 
   /** Also ends the stream, because the server checks the right only when a connection begins. */

@@ -20,6 +20,7 @@ class ChangeContentIT {
     try (CdcDatabase database = new CdcDatabase()) {
       database.run("SELECT outbox_create('public', 'second')");
       database.install("SET outbox.table_name = second");
+      database.run("SELECT pg_create_logical_replication_slot('copy', 'pgoutput')");
       database.write("outbox_write", 1, 3);
       database.run(
           """
@@ -51,14 +52,15 @@ class ChangeContentIT {
     }
   }
 
-  /** Streams the whole slot, and omits the field that only the fast path has. */
+  /** Streams a second slot whole, and omits the field that only the fast path has. */
   private static List<String> sources(CdcDatabase database, boolean fast) throws Exception {
     Wait.require(
         "an idle slot",
         DrivenCdcTask.TIMEOUT,
         () -> !database.has("SELECT 1 FROM pg_replication_slots WHERE active"));
     try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings(CdcConfig.FAST_PATH, String.valueOf(fast)))) {
+        new DrivenCdcTask(
+            database.settings("slot.name", "copy", CdcConfig.FAST_PATH, String.valueOf(fast)))) {
       task.confirms = false;
       task.await(9);
       List<Object> sources =

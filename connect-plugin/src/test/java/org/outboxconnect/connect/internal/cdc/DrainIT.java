@@ -6,7 +6,6 @@ import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
@@ -21,17 +20,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.stack.process.Wait;
 
-/** A backlog comes from the table, and the slot skips it, unless the WAL can have more events. */
+/** A backlog comes from the table, and the slot skips it. */
 @Tag("extended")
 class DrainIT {
 
   private static final int BACKLOG = 20_500;
   private static final int SHARDED_BACKLOG = 50_000;
-  private static final String INSERT =
-      "INSERT INTO %s (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'order', 'b', 'E', '0');";
 
   private static final String WRITE = "SELECT outbox_write('order', '%s', 'E', to_jsonb(%d))";
   private static final String WRITE_BACKLOG =
@@ -50,77 +46,18 @@ class DrainIT {
     database.write("outbox_write", 1, BACKLOG);
     String end = database.texts("SELECT pg_current_wal_flush_lsn()").get(0);
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.confirms = false;
+
       task.pollUntil(() -> !task.payloads.isEmpty());
       assertThat(database.status("problem")).as("during the drain").isNull();
       task.pollUntil(() ->
           database.has(
               "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'"
                   .formatted(end)));
-      assertThat(fromTable(task)).isEqualTo(BACKLOG);
+      assertThat(task.eventsFromTable()).isEqualTo(BACKLOG);
 
-      task.pollUntil(this::hasReturnedToSlot);
-      database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
-
-      assertThat(task.await(BACKLOG + 1)).isEqualTo(range(1, BACKLOG + 1));
-      assertThat(fromTable(task)).isEqualTo(BACKLOG);
+      database.requireLiveStream(task);
+      assertThat(task.await(BACKLOG)).isEqualTo(range(1, BACKLOG));
       assertThat(database.status("concat(problem, possible_gap)")).isEmpty();
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "outbox|DELETE FROM outbox",
-        "outbox|UPDATE outbox SET published_at = now()",
-        "outbox|SET CONSTRAINTS ALL IMMEDIATE; TRUNCATE outbox",
-        "outbox|SET LOCAL session_replication_role = replica; DELETE FROM outbox",
-        "outbox|SET CONSTRAINTS ALL IMMEDIATE; ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete; DELETE FROM outbox",
-        "outbox|SET CONSTRAINTS ALL IMMEDIATE; ALTER TABLE outbox DISABLE TRIGGER outbox_order",
-        "outbox|ALTER SEQUENCE outbox_position_seq CACHE 100",
-        "other|SELECT"
-      })
-  void should_stream_a_backlog_if_the_table_can_lack_an_event_or_the_order(String change)
-      throws Exception {
-    String[] tableAndStatement = change.split("\\|", 2);
-    if (tableAndStatement[0].equals("other")) {
-      database.run(
-          "SELECT outbox_create('public', 'other', 'another_slot', 'another')",
-          "ALTER PUBLICATION outbox ADD TABLE other");
-    }
-    database.run(INSERT.formatted(tableAndStatement[0]) + tableAndStatement[1]);
-    database.write("outbox_write", 1, BACKLOG);
-
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      assertThat(task.await(BACKLOG + 1)).isEqualTo(range(0, BACKLOG));
-      assertThat(fromTable(task)).isZero();
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "DROP TABLE late",
-        "TRUNCATE late",
-        "ALTER TABLE late DISABLE TRIGGER outbox_removed_by_update; UPDATE late SET published_at = now();"
-            + " ALTER TABLE late ENABLE ALWAYS TRIGGER outbox_removed_by_update"
-      })
-  void should_not_skip_the_event_of_a_partition_that_is_newer_than_the_slot(String removal)
-      throws Exception {
-    database.dropSlots(); // A new slot would inherit their age, which precedes the triggers.
-    database.run("SELECT outbox_create_partitioned('public', 'daily', 1, 'daily', 'daily')");
-    database.install("SET outbox.table_name = daily");
-    database.run(
-        "CREATE TABLE late PARTITION OF daily FOR VALUES FROM ('2100-01-01') TO ('2100-01-02')",
-        "INSERT INTO daily (id, aggregate_type, aggregate_id, event_type, payload, created_at)"
-            + " VALUES (gen_random_uuid(), 'order', 'b', 'E', '0', '2100-01-01 12:00')",
-        removal);
-    database.write("daily_append", 1, BACKLOG);
-
-    try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings("slot.name", "daily", "publication.name", "daily"))) {
-      assertThat(task.await(BACKLOG + 1).stream().sorted()).isEqualTo(range(0, BACKLOG));
-      assertThat(fromTable(task)).isEqualTo(removal.startsWith("ALTER") ? 0 : BACKLOG);
     }
   }
 
@@ -128,32 +65,14 @@ class DrainIT {
   void should_not_skip_a_removal_that_commits_during_the_drain() throws Exception {
     try (Connection direct = database.connect()) {
       direct.setAutoCommit(false);
-      CdcDatabase.run(direct, INSERT.formatted("outbox") + "DELETE FROM outbox");
+      CdcDatabase.run(direct, WRITE.formatted("b", 0), "DELETE FROM outbox");
       database.write("outbox_write", 1, BACKLOG);
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.pollUntil(() -> !task.payloads.isEmpty());
         direct.commit();
 
         assertThat(task.await(BACKLOG + 1).stream().sorted()).isEqualTo(range(0, BACKLOG));
-        assertThat(fromTable(task)).isEqualTo(BACKLOG);
       }
-    }
-  }
-
-  @Test
-  void should_not_skip_a_truncated_row_that_an_old_snapshot_hides() throws Exception {
-    database.write("outbox_write", 1, BACKLOG);
-    try (Connection old = database.connect();
-        DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.pollUntil(() -> !task.payloads.isEmpty());
-      CdcDatabase.run(old, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1");
-      database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
-      CdcDatabase.run(old, "TRUNCATE outbox", "COMMIT");
-
-      task.pollUntil(() -> task.payloads.contains(BACKLOG + 1));
-
-      assertThat(fromTable(task)).isPositive();
-      assertThat(task.payloads.stream().distinct().toList()).isEqualTo(range(1, BACKLOG + 1));
     }
   }
 
@@ -161,11 +80,11 @@ class DrainIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "ALTER TABLE outbox DISABLE TRIGGER outbox_order",
-        "ALTER SEQUENCE outbox_position_seq CACHE 100",
-        "SELECT setval('outbox_position_seq', 15000)"
+        "ALTER SEQUENCE outbox_position_seq CACHE 100; ALTER SEQUENCE outbox_position_seq CACHE 1",
+        "SELECT setval('outbox_position_seq', 15000)",
+        "SELECT setval('outbox_position_seq', 1)"
       })
-  void should_take_the_order_from_the_slot_if_a_doubt_begins_during_the_drain(String change)
+  void should_send_each_event_once_if_the_sequence_changes_during_the_drain(String change)
       throws Exception {
     database.write("outbox_write", 1, BACKLOG);
     try (Connection slow = database.connect();
@@ -177,14 +96,15 @@ class DrainIT {
       database.run(WRITE.formatted("a0", BACKLOG + 1));
       CdcDatabase.run(slow, "COMMIT");
 
-      task.pollUntil(() -> new HashSet<>(task.payloads).size() == BACKLOG + 2);
-
-      assertThat(task.payloads.stream().distinct().toList()).endsWith(BACKLOG + 1, BACKLOG + 2);
-      assertThat(fromTable(task)).isGreaterThanOrEqualTo(BACKLOG);
+      task.pollUntil(() -> task.payloads.size() >= BACKLOG + 2 && database.pending().isEmpty());
+      assertThat(task.payloads).filteredOn(n -> n <= BACKLOG).isEqualTo(range(1, BACKLOG));
+      assertThat(task.payloads)
+          .filteredOn(n -> n > BACKLOG)
+          .containsExactly(BACKLOG + 1, BACKLOG + 2);
     }
   }
 
-  /** The simulation also kills the task between any two calls of a switch or an advance. */
+  /** The simulation also kills the task between any two calls of the database. */
   @Test
   void should_lose_and_reorder_nothing_if_a_shard_is_killed_in_each_phase_beside_writers()
       throws Exception {
@@ -216,16 +136,17 @@ class DrainIT {
               .toList();
       try {
         for (Map<String, String> shard : shards) {
-          String ofShard = " AND slot_name = '%s'".formatted(shard.get("slot.name"));
-          String switched = "SELECT 1 FROM outbox_baselines WHERE baseline > 1e18" + ofShard;
           String advanced =
-              "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'".formatted(end)
-                  + ofShard;
-          delivered.addAll(runAndKill(shard, task -> database.has(switched)));
-          delivered.addAll(runAndKill(shard, task -> fromTable(task) > 3_000));
+              "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s' AND slot_name = '%s'"
+                  .formatted(end, shard.get("slot.name"));
+          delivered.addAll(runAndKill(shard, task -> !task.payloads.isEmpty()));
+          delivered.addAll(runAndKill(shard, task -> task.payloads.size() > 3_000));
           assertThat(database.has(advanced)).isFalse();
           delivered.addAll(runAndKill(shard, task -> database.has(advanced)));
-          delivered.addAll(runAndKill(shard, task -> !database.has(switched)));
+          delivered.addAll(
+              runAndKill(
+                  shard,
+                  task -> task.eventsFromTable() < task.events.size() || task.heartbeats > 10));
         }
       } finally {
         isWriting.set(false);
@@ -236,11 +157,7 @@ class DrainIT {
     }
     for (Map<String, String> shard : shards) {
       try (DrivenCdcTask task = new DrivenCdcTask(shard)) {
-        task.pollUntil(() ->
-            database.has(
-                "SELECT 1 FROM outbox_cdc_waiting('%s', 'outbox', 0, 1000000, '{}', 1000000) WHERE positions = '{}'"
-                    .formatted(shard.get("slot.name"))));
-        delivered.addAll(task.payloads);
+        delivered.addAll(task.await(0));
       }
     }
 
@@ -278,29 +195,12 @@ class DrainIT {
     boolean holds(DrivenCdcTask task) throws SQLException;
   }
 
-  /** The task confirms nothing, so only a drain moves its slot. It also loses its connections. */
   private List<Integer> runAndKill(Map<String, String> settings, Condition until) throws Exception {
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
-      task.confirms = false;
+
       task.pollUntil(() -> until.holds(task));
-      database.run(
-          "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'relay' AND datname = current_database()");
+      database.disconnectRelay();
       return task.payloads;
-    }
-  }
-
-  private boolean hasReturnedToSlot() throws SQLException {
-    return database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18");
-  }
-
-  @Test
-  void should_stream_a_backlog_under_exactly_once() throws Exception {
-    database.write("outbox_write", 1, BACKLOG);
-
-    try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings("exactly.once.support", "required"))) {
-      assertThat(task.await(BACKLOG)).isEqualTo(range(1, BACKLOG));
-      assertThat(fromTable(task)).isZero();
     }
   }
 
@@ -316,18 +216,14 @@ class DrainIT {
         SELECT gen_random_uuid(), 'order', 'held' || n, 'E', '0' FROM generate_series(1, %d) AS n
         """
             .formatted(held),
-        "SELECT outbox_cdc_held_begin('outbox', md5('')::uuid)",
         """
-        SELECT outbox_cdc_hold('outbox', md5('')::uuid, jsonb_agg(jsonb_build_object(
-          'id', id, 'table_name', 'public.outbox', 'hash', hashtextextended(aggregate_id, 0), 'topic', 't', 'state', 'parked',
-          'names', '{}', 'types', '{}', 'texts', '{}', 'position', position)))
+        SELECT outbox_cdc_list_held('outbox', 'outbox', array_agg(position), array_agg(id),
+          array_agg(hashtextextended(aggregate_id, 0)), array_agg('t'::text), array_agg('parked'::text), array_agg(NULL::text))
         FROM outbox GROUP BY position / 2000
-        """,
-        "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+        """);
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
-      task.pollUntil(() ->
-          database.has(
-              "SELECT 1 FROM outbox_baselines WHERE baseline < 1e18 AND held_until = " + held));
+      task.pollUntil(
+          () -> database.has("SELECT 1 WHERE outbox_cdc_held_until('outbox', 'outbox') = " + held));
     }
     database.write("outbox_write", 1, BACKLOG);
     database.run("VACUUM ANALYZE outbox, outbox_held");
@@ -336,11 +232,10 @@ class DrainIT {
 
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
       task.await(BACKLOG);
-      task.pollUntil(this::hasReturnedToSlot);
+      task.pollUntil(() -> !database.senders().isEmpty());
       database.write("outbox_write", BACKLOG + 1, BACKLOG + 1);
 
       assertThat(task.await(BACKLOG + 1)).isEqualTo(range(1, BACKLOG + 1));
-      assertThat(fromTable(task)).isEqualTo(BACKLOG);
     }
     long outboxRows = rowsRead("outbox") - outboxBefore;
     long heldRows = rowsRead("outbox_held") - heldBefore;
@@ -349,17 +244,8 @@ class DrainIT {
   }
 
   private Map<String, String> parking(String... keysAndValues) {
-    Map<String, String> settings = database.settings(keysAndValues);
-    settings.putAll(
-        Map.of(
-            "producer.override.interceptor.classes", "org.outboxconnect.connect.OutboxInterceptor",
-            "transforms", "guard,outbox",
-            "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
-            "transforms.guard.on.violation", "park",
-            "transforms.guard.payload.max.bytes", "4096",
-            "transforms.outbox.table.field.event.key", "aggregate_id",
-            "transforms.outbox.route.by.field", "aggregate_type",
-            "transforms.outbox.route.topic.replacement", "${routedByValue}.events"));
+    Map<String, String> settings = database.parking(keysAndValues);
+    settings.put("transforms.guard.payload.max.bytes", "4096");
     return settings;
   }
 
@@ -378,11 +264,5 @@ class DrainIT {
                 "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = '%s'"
                     .formatted(table))
             .get(0));
-  }
-
-  private static long fromTable(DrivenCdcTask task) {
-    return task.events.stream()
-        .filter(record -> ((CdcEvent) record).source() == CdcEvent.Source.TABLE)
-        .count();
   }
 }

@@ -1,5 +1,7 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -7,6 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -32,7 +36,7 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   private volatile boolean isClosing;
   volatile Map<String, Object> storedOffset;
 
-  /** Whether offsets are confirmed to the slot; false is a worker that crashes before it can. */
+  /** Whether the worker reports the offsets that it has stored. */
   boolean confirms = true;
 
   /** The topic that acknowledges a record, or null while the record stays in {@link #held}. */
@@ -46,16 +50,26 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   private final Metrics metrics = new Metrics();
   private final Map<String, String> settings;
   private final CdcTask task = new CdcTask();
+  private final boolean isTransactional;
 
   public DrivenCdcTask(Map<String, String> settings) {
     this(settings, null);
   }
 
   DrivenCdcTask(Map<String, String> settings, Map<String, ?> offset) {
+    this(settings, offset, "required".equals(settings.get("exactly.once.support")));
+  }
+
+  /**
+   * @param isTransactional whether the worker has exactly-once turned on
+   */
+  DrivenCdcTask(Map<String, String> settings, Map<String, ?> offset, boolean isTransactional) {
     this.settings = settings;
     this.storedOffset = offset == null ? null : new HashMap<>(offset);
+    this.isTransactional = isTransactional;
     if (settings.containsKey("producer.override.interceptor.classes")) {
-      new OutboxInterceptor().configure(Map.of()); // as the task's producer would
+      new OutboxInterceptor() // as the task's producer would
+          .configure(isTransactional ? Map.of("transactional.id", "task") : Map.of());
     }
     task.initialize(this);
     task.start(settings);
@@ -95,8 +109,43 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
       storedOffset = new HashMap<>(record.sourceOffset());
     }
     if (confirms && !records.isEmpty()) {
-      task.commit();
+      // Only an exactly-once worker calls this on the task's thread.
+      CompletableFuture.runAsync(
+              task::commit, isTransactional ? Runnable::run : ForkJoinPool.commonPool())
+          .join();
     }
+  }
+
+  /**
+   * Ends the task like a killed worker. Kafka has the given number of further events and their
+   * offset, but the task never learns of the last poll's outcome, and cannot settle any more rows.
+   */
+  void killAfter(int count, CdcDatabase database) throws Exception {
+    int total = events.size() + count;
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    List<SourceRecord> records = List.of();
+    while (events.size() < total) {
+      assertThat(deadline - System.nanoTime()).as("the time left after %s", payloads).isPositive();
+      records.forEach(this::acknowledge);
+      records = List.copyOf(task.poll());
+      for (SourceRecord record : records) {
+        if (events.size() < total) {
+          collect(record);
+          storedOffset = new HashMap<>(record.sourceOffset());
+        }
+      }
+    }
+    database.disconnectRelay();
+    close();
+  }
+
+  /** Whether an event is Debezium's own record, and not one that was built from its row. */
+  static boolean isStreamed(SourceRecord event) {
+    return ChangeInspector.field(ChangeInspector.field(event.value(), "source"), "lsn") != null;
+  }
+
+  long eventsFromTable() {
+    return events.stream().filter(event -> !isStreamed(event)).count();
   }
 
   void acknowledge(SourceRecord record) {
@@ -160,8 +209,10 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
 
   @Override
   public void close() {
-    isClosing = true;
-    task.stop();
-    metrics.close();
+    if (!isClosing) {
+      isClosing = true;
+      task.stop();
+      metrics.close();
+    }
   }
 }

@@ -11,14 +11,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A session fails, and its task goes on without repeating an event. */
 @Tag("extended")
 class FailedSessionIT {
 
-  private static final String BACKENDS = "FROM pg_stat_activity WHERE usename = 'relay'";
   private static final int LAST_HELD = OTHERS + 500;
 
   @AutoClose private CdcDatabase database;
@@ -28,10 +25,8 @@ class FailedSessionIT {
     database = new CdcDatabase();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void should_not_repeat_the_held_events_that_are_in_flight(boolean isSlotDropped)
-      throws Exception {
+  @Test
+  void should_not_repeat_the_held_events_that_are_in_flight() throws Exception {
     Map<String, Object> offset = holdEvents();
     database.run(
         "SELECT outbox_release(array_agg(event_id)) FROM outbox_held WHERE state = 'parked'");
@@ -41,16 +36,13 @@ class FailedSessionIT {
       task.confirms = false; // Under exactly-once, a commit acknowledges every record.
       task.topics = record -> task.payloads.contains(LAST_HELD) ? null : record.topic();
       writer.pollUntil(task, () -> !task.held.isEmpty());
-      if (isSlotDropped) {
-        database.dropSlots();
-      } else {
-        database.run("SELECT pg_terminate_backend(pid) " + BACKENDS);
-      }
-      writer.pollUntil(task, () -> !database.has("SELECT 1 " + BACKENDS));
+      database.disconnectRelay();
+
       assertThat(database.texts("SELECT 1 FROM outbox_held")).hasSize(501);
       task.topics = SourceRecord::topic;
       task.held.forEach(task::acknowledge);
       task.confirms = true;
+      writer.pollUntil(task, () -> task.count("sessions-opened-total") == 2);
 
       writer.assertStreamingResumes(database, task, 1);
       assertThat(task.payloads)
@@ -60,18 +52,16 @@ class FailedSessionIT {
     }
   }
 
+  /** The second task waits for a moment before it reads its offset. */
   @Test
   void should_log_an_unexpected_exception_and_open_a_new_session() throws Exception {
     try (WorkerLog log = new WorkerLog();
-        DrivenCdcTask task = new DrivenCdcTask(database.defaults());
-        SteadyWriter writer = new SteadyWriter(database)) {
-      writer.awaitNext(task);
+        SteadyWriter writer = new SteadyWriter(database);
+        DrivenCdcTask task = new DrivenCdcTask(database.settings("task.index", "1"))) {
       task.offsetFailure.set(new IllegalStateException("a defect"));
 
-      writer.pollUntil(task, () -> task.count("sessions-opened-total") == 2);
-
-      assertThat(log.text()).contains("Cannot relay the outbox", "IllegalStateException: a defect");
       writer.assertStreamingResumes(database, task, 1);
+      assertThat(log.text()).contains("Cannot relay the outbox", "IllegalStateException: a defect");
     }
   }
 
@@ -91,14 +81,6 @@ class FailedSessionIT {
   }
 
   private Map<String, String> exactlyOnce() {
-    return database.defaults(
-        "exactly.once.support", "required",
-        "producer.override.interceptor.classes", "org.outboxconnect.connect.OutboxInterceptor",
-        "transforms", "guard,outbox",
-        "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
-        "transforms.guard.on.violation", "park",
-        "transforms.outbox.table.field.event.key", "aggregate_id",
-        "transforms.outbox.route.by.field", "aggregate_type",
-        "transforms.outbox.route.topic.replacement", "${routedByValue}.events");
+    return database.parking("exactly.once.support", "required");
   }
 }

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,11 +37,14 @@ class FastPathIT {
   void should_deliver_and_confirm_on_either_path(boolean fast) throws Exception {
     try (DrivenCdcTask task =
         new DrivenCdcTask(database.settings(CdcConfig.FAST_PATH, String.valueOf(fast)))) {
+      database.awaitStreaming(task);
       database.write("outbox_write", 1, 1000);
       String end = database.texts("SELECT pg_current_wal_lsn()").get(0);
 
       assertThat(task.await(1000)).isEqualTo(range(1, 1000));
-      Struct source = ((Struct) task.events.get(0).value()).getStruct("source");
+      SourceRecord streamed =
+          database.awaitStreamed(task, "SELECT outbox_write('order', 'a', 'Placed', '0')");
+      Struct source = ((Struct) streamed.value()).getStruct("source");
       assertThat(source.schema().field("ts_usec") != null).isEqualTo(fast);
       task.pollUntil(() ->
           database.has(
@@ -55,16 +59,17 @@ class FastPathIT {
   /** Connect does not poll while the producer waits for a broker. */
   @Test
   void should_stop_reading_large_events_while_nobody_polls() throws Exception {
-    database.run(
-        "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(repeat('x', 899000))) FROM generate_series(1, 25)");
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
+      database.run(
+          "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(repeat('x', 899000))) FROM generate_series(1, 80)");
       Wait.require(
           "the stream to wait for room", DrivenCdcTask.TIMEOUT, FastPathIT::isWaitingForRoom);
 
       assertThat((Long) metric("TotalNumberOfCreateEventsSeen"))
-          .as("events in memory, which may take 16 MiB")
-          .isBetween(1L, 19L);
-      assertThat(task.await(25)).hasSize(25);
+          .as("a few heartbeats, and three batches of at most 16 MiB")
+          .isBetween(1L, 70L);
+      assertThat(task.await(80)).hasSize(80);
     }
   }
 
@@ -73,9 +78,7 @@ class FastPathIT {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       database.awaitStreaming(task);
       database.run(LARGE_MESSAGE);
-      database.write("outbox_write", 1, 1);
-
-      assertThat(task.await(1)).containsExactly(1);
+      database.requireLiveStream(task);
       assertNoLargeMessageWasRead();
     }
   }

@@ -74,20 +74,20 @@ class FrozenCdcWorkerIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"slot_missing", "slot_stalled"})
-  void should_take_over_from_a_worker_that_freezes_before_it_commits_its_deletes(String problem)
-      throws Exception {
+  @ValueSource(booleans = {true, false})
+  void should_take_over_from_a_worker_that_freezes_before_it_commits_its_deletes(
+      boolean isSlotDropped) throws Exception {
     database.write("outbox_write", SteadyWriter.OTHERS, SteadyWriter.OTHERS);
     String backend =
         freezeWorkerAt(
             "state = 'idle in transaction' AND backend_xid IS NOT NULL AND query LIKE '%outbox_cdc_settle%'");
-    if (problem.equals("slot_missing")) {
+    if (isSlotDropped) {
       database.dropSlots();
     }
 
     try (SteadyWriter writer = new SteadyWriter(database);
         DrivenCdcTask task = new DrivenCdcTask(database.defaults())) {
-      writer.pollUntil(task, () -> problem.equals(database.status("problem_code")));
+
       writer.assertStreamingResumes(database, task, 1);
 
       assertThat(task.payloads)
@@ -162,7 +162,7 @@ class FrozenCdcWorkerIT {
           waitIfFrozen();
           out.write(bytes, offset, length);
           bytesSinceRequest = 0;
-          if (new String(bytes, offset, length, ISO_8859_1).contains(".outbox_cdc_settle(")) {
+          if (new String(bytes, offset, length, ISO_8859_1).contains(".outbox_cdc_settle_rows(")) {
             isFrozen = true;
           }
         }

@@ -20,7 +20,7 @@ class LargeBacklogIT {
   private static final int PARTS = 10;
 
   @Test
-  void should_read_no_more_for_the_last_rows_than_for_the_first_and_little_for_a_sweep()
+  void should_read_no_more_for_the_last_rows_than_for_the_first_and_little_afterwards()
       throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         Connection snapshot = database.connect();
@@ -33,14 +33,12 @@ class LargeBacklogIT {
       CdcDatabase.run(writer, "BEGIN", "SELECT outbox_append('order', 'late', 'Placed', '0')");
       database.run(
           "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) SELECT outbox_uuidv7(), 'order', 'a' || n %% 1000, 'Placed', to_jsonb(n) FROM generate_series(1, %d) AS n"
-              .formatted(ROWS),
-          "SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
+              .formatted(ROWS));
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         drain(task, database);
         task.pollUntil(() -> marked(database) == ROWS);
-        // The drain includes the start of the next session, whose statistics arrive a second later.
-        task.pollUntil(() -> task.count("sessions-opened-total") > 1);
+
         String isStreamed =
             "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
                 .formatted(database.texts("SELECT pg_current_wal_lsn()").get(0));

@@ -6,7 +6,6 @@ import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,10 +30,12 @@ class LockedTablesIT {
   private static final String CONFIRMED =
       "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots";
 
+  private static final List<String> READ_BY_PASSES = List.of("outbox_held", "outbox_unsettled");
+
   private int written;
 
   @Test
-  void should_deliver_while_any_other_table_is_locked() throws Exception {
+  void should_deliver_while_a_table_is_locked_that_no_pass_reads() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task = start(database)) {
       List<String> tables = new ArrayList<>(database.texts(TableLock.OUR_TABLES));
@@ -43,7 +44,7 @@ class LockedTablesIT {
       List<String> obstacles = new ArrayList<>();
 
       for (String table : tables) {
-        for (String mode : TableLock.MODES) {
+        for (String mode : READ_BY_PASSES.contains(table) ? List.of("SHARE") : TableLock.MODES) {
           try (TableLock lock = new TableLock(database.connect(), table, mode)) {
             long start = System.nanoTime();
             do {
@@ -69,10 +70,26 @@ class LockedTablesIT {
     }
   }
 
-  /** The check writes to the first table, and the record of a confirmation to the second. */
   @ParameterizedTest
-  @ValueSource(strings = {"outbox_slots", "outbox_baselines"})
-  void should_not_confirm_the_slot_without_its_check_or_its_record(String table) throws Exception {
+  @ValueSource(strings = {"outbox_held", "outbox_unsettled"})
+  void should_pause_while_a_table_is_locked_that_a_pass_reads(String table) throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = start(database)) {
+      try (TableLock lock = new TableLock(database.connect(), table, "ACCESS EXCLUSIVE")) {
+        database.run(TableLock.INSERT.formatted(++written));
+        pollUntilAwaited(lock, task);
+        assertThat(task.payloads).doesNotContain(written);
+      }
+      assertThat(task.await(written)).isEqualTo(range(1, written));
+      assertThat(task.count("sessions-opened-total")).isOne();
+    }
+  }
+
+  /** The check writes to the first table, and the start of a round to the second. */
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox_slots", "outbox_heartbeat"})
+  void should_not_confirm_the_slot_without_its_check_or_its_heartbeat(String table)
+      throws Exception {
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task = start(database)) {
       long unconfirmable;
@@ -96,13 +113,13 @@ class LockedTablesIT {
     try (CdcDatabase database = new CdcDatabase();
         CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
       store.register();
-      HeldStore held = store.takeHeld("public", UUID.randomUUID().toString());
+      HeldStore held = store.held("public");
+      database.run("INSERT INTO outbox_held_slots (slot_name) VALUES ('outbox')");
       long known = held.operatorChanges(-1).orElseThrow().count();
       database.run("UPDATE outbox_held_slots SET operator_changes = operator_changes + 1");
 
       try (TableLock lock = new TableLock(database.connect(), "outbox_held", "ACCESS EXCLUSIVE")) {
         assertThat(held.operatorChanges(known)).isEmpty();
-        assertThat(held.parked(1)).isEmpty();
       }
 
       assertThat(held.operatorChanges(known)).isPresent();
@@ -114,6 +131,7 @@ class LockedTablesIT {
     DrivenCdcTask task = new DrivenCdcTask(database.settings("heartbeat.interval.ms", "100"));
     database.run(TableLock.INSERT.formatted(++written));
     task.await(written);
+    database.requireLiveStream(task);
     return task;
   }
 

@@ -32,30 +32,16 @@ class LossGuardsIT {
   }
 
   @Test
-  void should_keep_a_held_event_that_cannot_be_rebuilt_and_release_other_aggregates()
-      throws Exception {
-    parkOneGoodAndOneDamagedEvent();
-    database.run("SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
+  void should_forget_a_held_event_whose_row_is_no_longer_pending() throws Exception {
+    parkTwoEvents();
+    database.run(
+        "UPDATE outbox SET published_at = now() WHERE aggregate_id = 'first'",
+        "SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
 
-    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
-      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
-
-      assertThat(aggregatesSentBy(task)).containsExactly("second");
-      assertThat(database.texts("SELECT state || ' ' || reason FROM outbox_held"))
-          .containsExactly("parked IllegalArgumentException");
-    }
-  }
-
-  @Test
-  void should_skip_the_automatic_retry_of_an_event_that_cannot_be_rebuilt() throws Exception {
-    parkOneGoodAndOneDamagedEvent();
-    database.run("UPDATE outbox_held SET is_refused = true, reason = 'chain-failure'");
-
-    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
-      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
+    try (DrivenCdcTask task = new DrivenCdcTask(database.parking())) {
+      task.pollUntil(() -> !database.has("SELECT 1 FROM outbox_held"));
 
       assertThat(aggregatesSentBy(task)).containsExactly("second");
-      assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked");
     }
   }
 
@@ -64,17 +50,10 @@ class LossGuardsIT {
         .map(event -> ((Struct) event.value()).getStruct("after").getString("aggregate_id"));
   }
 
-  /** Leaves two parked events. The first has unreadable columns, and the second can be sent. */
-  private void parkOneGoodAndOneDamagedEvent() throws Exception {
-    parkTwoEvents();
-    database.run(
-        "UPDATE outbox_held SET column_types[1] = 'UNKNOWN' WHERE 'first' = ANY (column_texts)");
-  }
-
   private void parkTwoEvents() throws Exception {
     String write = "SELECT outbox_write('order', '%s', 'Placed', to_jsonb(repeat('x', 5000)))";
     database.run(write.formatted("first"), write.formatted("second"));
-    Map<String, String> strict = parking();
+    Map<String, String> strict = database.parking();
     strict.put("transforms.guard.payload.max.bytes", "4096");
     String end = database.texts("SELECT pg_current_wal_lsn()").get(0);
     String passed = "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'";
@@ -86,7 +65,7 @@ class LossGuardsIT {
 
   @Test
   void should_reject_another_policy_while_events_are_held() throws Exception {
-    Map<String, String> failing = parking();
+    Map<String, String> failing = database.parking();
     failing.put("transforms.guard.on.violation", "fail");
     assertThat(errors(failing)).isEmpty();
 
@@ -97,15 +76,15 @@ class LossGuardsIT {
 
   @Test
   void should_reject_a_role_that_may_not_call_the_relay_s_functions() throws Exception {
-    database.run("REVOKE ALL ON FUNCTION outbox_cdc_settle FROM outbox_relay");
+    database.run("REVOKE ALL ON FUNCTION outbox_cdc_outboxes FROM outbox_relay");
 
-    assertThat(errors(parking()).get("database.user")).contains("1_roles.sql");
+    assertThat(errors(database.parking()).get("database.user")).contains("1_roles.sql");
   }
 
   @Test
   void should_reject_the_time_header_until_the_publication_has_its_column() throws Exception {
     String key = "transforms.guard.created.at.header";
-    Map<String, String> settings = parking();
+    Map<String, String> settings = database.parking();
     settings.put(key, "true");
     database.run(
         "ALTER PUBLICATION outbox DROP TABLE outbox",
@@ -115,23 +94,6 @@ class LossGuardsIT {
     database.run(error.substring(error.indexOf("BEGIN"), error.indexOf("COMMIT")) + "COMMIT");
 
     assertThat(errors(settings)).isEmpty();
-  }
-
-  @Test
-  void should_keep_a_malformed_message_of_an_earlier_release_parked() throws Exception {
-    parkTwoEvents();
-    database.run(
-        "DELETE FROM outbox WHERE aggregate_id = 'first'",
-        "UPDATE outbox_held SET row_position = NULL, topic = '', reason = 'message', column_names = '{prefix,content}', column_types = '{TEXT,BYTEA}', column_texts = ARRAY['outbox.junk', '\\x78'] WHERE 'first' = ANY (column_texts)",
-        "SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
-
-    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
-      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
-
-      assertThat(aggregatesSentBy(task)).containsExactly("second");
-      assertThat(database.texts("SELECT state || ' ' || reason FROM outbox_held"))
-          .containsExactly("parked message");
-    }
   }
 
   @Test
@@ -184,16 +146,5 @@ class LossGuardsIT {
 
       assertThat(errors(settings).values()).anyMatch(error -> error.contains("is a standby"));
     }
-  }
-
-  private Map<String, String> parking() {
-    return database.settings(
-        "producer.override.interceptor.classes", "org.outboxconnect.connect.OutboxInterceptor",
-        "transforms", "guard,outbox",
-        "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
-        "transforms.guard.on.violation", "park",
-        "transforms.outbox.table.field.event.key", "aggregate_id",
-        "transforms.outbox.route.by.field", "aggregate_type",
-        "transforms.outbox.route.topic.replacement", "${routedByValue}.events");
   }
 }

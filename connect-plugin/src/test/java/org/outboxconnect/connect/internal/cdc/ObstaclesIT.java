@@ -1,11 +1,20 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -14,14 +23,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.stack.net.TcpProxy;
 import org.postgresql.PGConnection;
 
-/** The table supplies the events while a valid slot does not, and the slot stays where it is. */
+/** The table supplies each event within a second, whatever keeps the stream from doing so. */
 @Tag("extended")
 class ObstaclesIT {
 
-  private static final String INSERT =
-      "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, published_at) VALUES (gen_random_uuid(), 'order', 'b', 'E', '%d', %s)";
+  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
   private static final String SLOT = "SELECT confirmed_flush_lsn FROM pg_replication_slots";
 
   @AutoClose private CdcDatabase database;
@@ -31,37 +40,100 @@ class ObstaclesIT {
     database = new CdcDatabase();
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("ci")
-  void should_deliver_beside_another_reader_and_later_send_what_exists_only_in_the_slot()
-      throws Exception {
-    database.run(
-        "CREATE ROLE direct_writer LOGIN", "GRANT INSERT, DELETE ON outbox TO direct_writer");
+  void should_deliver_beside_another_reader_of_the_slot(boolean isExactlyOnce) throws Exception {
     Connection other = otherReader();
     List<String> position = database.texts(SLOT);
-    database.run(
-        "SELECT outbox_write('order', 'b', 'E', '101'); SET CONSTRAINTS ALL IMMEDIATE; TRUNCATE outbox",
-        "SELECT outbox_write('order', 'b', 'E', '102'); DELETE FROM outbox",
-        INSERT.formatted(103, "NULL") + "; UPDATE outbox SET published_at = now()",
-        INSERT.formatted(104, "now()"));
-    database.write("outbox_write", 1, 5);
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.parking(), null, isExactlyOnce)) {
       try (other) {
-        assertThat(task.await(5)).isEqualTo(range(1, 5));
-        database.write("outbox_append", 6, 9);
-        assertThat(task.await(9)).isEqualTo(range(1, 9));
-        assertThat(database.status("problem_code")).isEqualTo("slot_stalled");
+        task.await(0);
+        deliverFromTableUntil(task, () -> "slot_stalled".equals(database.status("problem_code")));
         assertThat(database.status("problem")).contains("another process", "from the table");
         assertThat(database.texts(SLOT)).isEqualTo(position);
       }
-
       awaitSlotSupplying(task);
-      database.write("outbox_write", 10, 10);
-      assertThat(task.await(14)).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 101, 102, 103, 104, 10);
-      assertThat(database.status("possible_gap")).isNull();
-    } finally {
-      database.run("DROP OWNED BY direct_writer", "DROP ROLE direct_writer");
     }
+  }
+
+  /** The creation of a slot waits for the open transaction. */
+  @Test
+  void should_deliver_while_the_slot_is_missing() throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings());
+        Connection open = database.connect()) {
+      database.awaitStreaming(task);
+      CdcDatabase.run(open, "BEGIN", "SELECT pg_current_xact_id()");
+      database.dropSlots();
+
+      deliverFromTableUntil(task, () -> "slot_incomplete".equals(database.status("problem_code")));
+
+      CdcDatabase.run(open, "COMMIT");
+      awaitSlotSupplying(task);
+    }
+  }
+
+  /** Up to PostgreSQL 17, a change from a time without the publication ends the stream. */
+  @Test
+  void should_deliver_while_the_slot_cannot_be_decoded() throws Exception {
+    database.close();
+    database = new CdcDatabase(17);
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
+      database.run("DROP PUBLICATION outbox");
+
+      deliverFromTableUntil(
+          task,
+          () ->
+              Files.readString(database.server().logFile())
+                  .contains("publication \"outbox\" does not exist"));
+
+      database.run(
+          "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')");
+      awaitSlotSupplying(task);
+    }
+  }
+
+  @Test
+  void should_deliver_under_exactly_once_while_debezium_needs_long_to_start() throws Exception {
+    StreamSockets.port = database.server().port();
+    CompletableFuture<Void> started = new CompletableFuture<>();
+    StreamSockets.opening = started;
+
+    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnceThroughSockets())) {
+      task.await(0);
+      task.pollUntil(() -> started.getNumberOfDependents() > 0);
+      Instant end = Instant.now().plusSeconds(12);
+      deliverFromTableUntil(task, () -> Instant.now().isAfter(end));
+
+      started.complete(null);
+      awaitSlotSupplying(task);
+    } finally {
+      started.complete(null);
+    }
+  }
+
+  @Test
+  void should_deliver_under_exactly_once_while_the_stream_is_six_seconds_behind() throws Exception {
+    try (TcpProxy proxy = TcpProxy.to(database.server().host(), database.server().port());
+        WorkerLog log = new WorkerLog()) {
+      StreamSockets.port = proxy.port();
+      try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnceThroughSockets())) {
+        database.requireLiveStream(task);
+        proxy.delay(Duration.ofSeconds(6));
+
+        deliverFromTableUntil(task, () -> log.text().contains("it lags"));
+
+        proxy.restore();
+        awaitSlotSupplying(task);
+      }
+    }
+  }
+
+  private Map<String, String> exactlyOnceThroughSockets() {
+    return database.settings(
+        "exactly.once.support", "required", "driver.socketFactory", StreamSockets.class.getName());
   }
 
   @Test
@@ -71,19 +143,12 @@ class ObstaclesIT {
       String sender = database.texts("SELECT active_pid FROM pg_replication_slots").get(0);
       signal("STOP", sender);
       try {
-        database.write("outbox_write", 1, 5);
-        assertThat(task.await(5)).isEqualTo(range(1, 5));
-        database.write("outbox_write", 6, 9);
-        assertThat(task.await(9)).isEqualTo(range(1, 9));
-        assertThat(database.status("problem")).contains("it lags");
+        deliverFromTableUntil(task, () -> "slot_stalled".equals(database.status("problem_code")));
       } finally {
         signal("CONT", sender);
       }
 
       awaitSlotSupplying(task);
-      database.write("outbox_write", 10, 10);
-      assertThat(task.await(10)).isEqualTo(range(1, 10));
-      assertThat(task.count("sessions-opened-total")).as("the stream has stayed open").isOne();
     }
   }
 
@@ -93,51 +158,52 @@ class ObstaclesIT {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings("database.user", "revoked"))) {
       database.awaitStreaming(task);
       database.revokeReplication("revoked");
-      database.write("outbox_write", 1, 5);
-
-      assertThat(task.await(5)).isEqualTo(range(1, 5));
-      assertThat(database.status("problem")).contains("lacks REPLICATION", "from the table");
+      deliverFromTableUntil(
+          task, () -> String.valueOf(database.status("problem")).contains("lacks REPLICATION"));
+      assertThat(database.status("problem")).contains("from the table");
 
       database.run("ALTER ROLE revoked REPLICATION");
       awaitSlotSupplying(task);
-      database.write("outbox_write", 6, 6);
-      assertThat(task.await(6)).isEqualTo(range(1, 6));
-      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
+  @Test
+  void should_stop_only_the_outbox_whose_sequence_is_cached() throws Exception {
+    database.run("SELECT outbox_create('public', 'second')");
+    database.install("SET outbox.table_name = second");
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
+      database.run("ALTER SEQUENCE outbox_position_seq CACHE 100");
+      database.write("outbox_write", 2, 5);
+      database.write("second_write", 1, 1);
+
+      task.pollUntil(() -> task.payloads.contains(1));
+      assertThat(database.status("problem")).contains("CACHE 1 ");
+      assertThat(task.payloads).containsExactly(1);
+
+      database.run("ALTER SEQUENCE outbox_position_seq CACHE 1");
+      assertThat(task.await(5)).isEqualTo(range(1, 5));
     }
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "exactly-once",
-        "ALTER SEQUENCE outbox_position_seq CACHE 100",
-        "ALTER TABLE outbox DISABLE TRIGGER outbox_order; ALTER TABLE outbox ENABLE TRIGGER outbox_order",
-        "ALTER TABLE outbox DISABLE TRIGGER outbox_removed_by_delete; SELECT outbox_regenerate()",
         "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
         "REVOKE SELECT ON outbox FROM outbox_relay"
       })
-  void should_wait_for_the_slot_if_the_table_is_no_substitute(String reason) throws Exception {
-    boolean isExactlyOnce = reason.equals("exactly-once");
-    Connection other = otherReader();
-    database.run(isExactlyOnce ? "SELECT" : reason);
+  void should_fail_with_the_remedy_if_the_role_may_not_read_every_row(String change)
+      throws Exception {
+    database.run(change);
     database.write("outbox_write", 1, 5);
-    try (DrivenCdcTask task =
-        new DrivenCdcTask(
-            database.settings("exactly.once.support", isExactlyOnce ? "required" : null))) {
-      try (other) {
-        task.pollUntil(() -> "slot_stalled".equals(database.status("problem_code")));
-        assertThat(database.status("problem")).contains("They wait");
-        if (reason.contains("outbox_removed_by")) {
-          assertThat(database.status("problem")).contains("outbox_regenerate");
-        } else if (reason.contains("CACHE")) {
-          assertThat(database.status("problem")).contains("CACHE 1 ");
-        }
-        assertThat(task.payloads).isEmpty();
-      }
 
-      assertThat(task.await(5)).isEqualTo(range(1, 5));
-      task.pollUntil(() -> !"slot_stalled".equals(database.status("problem_code")));
+    assertThat(CdcValidationIT.errors(database.settings()).get("database.user"))
+        .contains("may not read every row");
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThatThrownBy(() -> task.await(1))
+          .hasMessageContainingAll("may not read every row", "1_roles.sql", "BYPASSRLS");
     }
+    assertThat(database.pending()).isEqualTo(range(1, 5));
   }
 
   @Test
@@ -153,8 +219,7 @@ class ObstaclesIT {
       CdcDatabase.run(slow, "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", write.formatted(1));
       database.run("ALTER PUBLICATION outbox ADD TABLE outbox");
       CdcDatabase.run(slow, write.formatted(2));
-      task.pollUntil(() -> task.count("sessions-opened-total") > 1);
-      database.awaitStreaming(task);
+      task.await(0);
       slow.commit();
 
       assertThat(task.await(2)).containsExactly(1, 2);
@@ -179,10 +244,31 @@ class ObstaclesIT {
         .containsExactly("heartbeat", "outbox");
   }
 
+  /** Writes one event after the other, at least ten, and requires each to arrive in time. */
+  private void deliverFromTableUntil(DrivenCdcTask task, Callable<Boolean> hasObstacleShown)
+      throws Exception {
+    List<Duration> waits = new ArrayList<>();
+    task.pollUntil(() -> {
+      int payload = waits.size() + 1;
+      database.write("outbox_write", payload, payload);
+      long start = System.nanoTime();
+      task.pollUntil(() -> task.payloads.contains(payload));
+      waits.add(Duration.ofNanos(System.nanoTime() - start));
+      return payload >= 10 && hasObstacleShown.call();
+    });
+    System.out.printf("The longest of %d waits was %s%n", waits.size(), Collections.max(waits));
+    assertThat(Collections.max(waits)).isLessThan(MAX_WAIT);
+    assertThat(task.payloads).isEqualTo(range(1, waits.size()));
+    assertThat(task.eventsFromTable()).isEqualTo(waits.size());
+  }
+
+  /** Also requires that the stream repeats nothing, and that no obstacle has ended the session. */
   private void awaitSlotSupplying(DrivenCdcTask task) throws Exception {
-    task.pollUntil(() ->
-        database.status("problem") == null
-            && database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18"));
+    database.requireLiveStream(task);
+    task.pollUntil(() -> database.status("problem") == null);
+    assertThat(task.await(0)).isEqualTo(range(1, task.payloads.size()));
+    assertThat(task.count("sessions-opened-total")).isOne();
+    assertThat(database.status("possible_gap")).isNull();
   }
 
   /** Holds the slot, and confirms nothing. */

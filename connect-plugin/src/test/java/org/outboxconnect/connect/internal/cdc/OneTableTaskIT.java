@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.connect.OneTableOutboxSource;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
@@ -29,8 +27,6 @@ import org.outboxconnect.testing.RequiredTool;
 @Tag("extended")
 class OneTableTaskIT {
 
-  private static final String NAMES =
-      "SET search_path = small; SET outbox.publication_name = 'small'; SET outbox.service_role = 'relay'";
   private static final String INSERT =
       "INSERT INTO small.outbox SELECT gen_random_uuid(), 'order', 'a', 'Placed', to_jsonb(n) FROM generate_series(%d, %d) AS n";
   private static final String SLOT = "FROM pg_replication_slots WHERE slot_name = 'small'";
@@ -39,7 +35,7 @@ class OneTableTaskIT {
 
   @AfterEach
   void drop() throws SQLException {
-    database.run("DROP ROLE small_relay");
+
     database.close();
   }
 
@@ -51,7 +47,7 @@ class OneTableTaskIT {
     database.run(
         "CREATE PUBLICATION neighbour",
         "SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
-    Map<String, String> settings = settings("fast.path.enabled", fastPath);
+    Map<String, String> settings = database.oneTable("fast.path.enabled", fastPath);
     Map<String, Object> offset = null;
 
     for (int event = 1; event <= 2; event++) {
@@ -81,7 +77,7 @@ class OneTableTaskIT {
   void should_advance_past_a_large_message_without_receiving_it(String fastPath) throws Exception {
     install(new CdcDatabase());
 
-    try (DrivenCdcTask task = new DrivenCdcTask(settings("fast.path.enabled", fastPath))) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable("fast.path.enabled", fastPath))) {
       database.run(FastPathIT.LARGE_MESSAGE);
       passOtherWal(task);
       database.run(INSERT.formatted(1, 1));
@@ -96,7 +92,7 @@ class OneTableTaskIT {
   void should_report_no_gap_after_the_first_event_that_follows_an_idle_time() throws Exception {
     install(new CdcDatabase());
     Map<String, Object> offset;
-    try (DrivenCdcTask task = new DrivenCdcTask(settings());
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable());
         Connection open = database.connect()) {
       open.setAutoCommit(false);
       CdcDatabase.run(open, INSERT.formatted(1, 1));
@@ -107,7 +103,7 @@ class OneTableTaskIT {
     }
     database.run(INSERT.formatted(2, 2));
 
-    try (DrivenCdcTask task = new DrivenCdcTask(settings(), offset)) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable(), offset)) {
       assertThat(task.await(1)).containsExactly(2);
       assertThat(task.count("possible-gaps-total")).isZero();
     }
@@ -121,7 +117,7 @@ class OneTableTaskIT {
     Map<String, Object> offset = null;
 
     for (int crash = 0; crash < 3; crash++) {
-      try (DrivenCdcTask task = new DrivenCdcTask(settings(), offset)) {
+      try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable(), offset)) {
         task.confirms = false;
         assertThat(task.await(2)).isEqualTo(range(1, 2));
         assertThat(task.count("possible-gaps-total")).isZero();
@@ -135,7 +131,8 @@ class OneTableTaskIT {
   void should_confirm_no_queued_event_when_a_dispatch_interval_is_set() throws Exception {
     install(new CdcDatabase());
 
-    try (DrivenCdcTask task = new DrivenCdcTask(settings("poll.dispatch.interval.ms", "600000"))) {
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(database.oneTable("poll.dispatch.interval.ms", "600000"))) {
       passOtherWal(task);
       database.run(INSERT.formatted(1, 2));
       passOtherWal(task);
@@ -148,18 +145,18 @@ class OneTableTaskIT {
   void should_end_the_gap_of_a_replaced_slot_with_the_repairs_note() throws Exception {
     install(new CdcDatabase());
     Map<String, Object> offset;
-    try (DrivenCdcTask task = new DrivenCdcTask(settings())) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable())) {
       passOtherWal(task);
       offset = task.storedOffset;
     }
     Instant beforeLoss = Instant.now();
     database.run(INSERT.formatted(1, 1));
     database.dropSlots();
-    runFile(OneTable.REPAIR);
+    database.runOneTableFile(OneTable.REPAIR);
     String comment =
         "SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = 'small'";
 
-    try (DrivenCdcTask task = new DrivenCdcTask(settings(), offset)) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable(), offset)) {
       task.await(0);
 
       PossibleGap gap = PossibleGap.inOffset(task.storedOffset).orElseThrow();
@@ -177,7 +174,7 @@ class OneTableTaskIT {
         "SELECT current_setting('data_directory') || '/pg_wal/' || pg_walfile_name(restart_lsn) ";
     Files.delete(Path.of(database.texts(oldestFile + SLOT).get(0)));
 
-    try (DrivenCdcTask task = new DrivenCdcTask(settings())) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable())) {
       assertThatThrownBy(() -> task.await(1))
           .hasMessageContainingAll("cannot be read", OneTable.REPAIR);
     }
@@ -190,14 +187,14 @@ class OneTableTaskIT {
     install(new CdcDatabase());
     Map<String, String> settings =
         isOneTable
-            ? settings("fast.path.enabled", fastPath)
+            ? database.oneTable("fast.path.enabled", fastPath)
             : database.settings("fast.path.enabled", fastPath);
     database.run(
         "ALTER DATABASE %s SET wal_sender_timeout = '5s'"
             .formatted(settings.get("database.dbname")));
 
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
-      task.await(0);
+      database.awaitStreaming(task);
       String sender = "SELECT pid FROM pg_stat_replication";
       var before = database.texts(sender);
       if (isOneTable) {
@@ -223,7 +220,7 @@ class OneTableTaskIT {
     database.run(
         "SELECT pg_drop_replication_slot('%s')".formatted(slot),
         "SELECT pg_create_logical_replication_slot('%s', 'pgoutput', false, true)".formatted(slot));
-    Map<String, String> settings = slot.equals("small") ? settings() : database.settings();
+    Map<String, String> settings = slot.equals("small") ? database.oneTable() : database.settings();
 
     assertThat(CdcValidationIT.errors(settings).get("slot.name")).contains("two_phase");
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
@@ -238,7 +235,7 @@ class OneTableTaskIT {
       throws Exception {
     install(new CdcDatabase(version));
 
-    Map<String, String> errors = CdcValidationIT.errors(settings());
+    Map<String, String> errors = CdcValidationIT.errors(database.oneTable());
 
     if (isRefused) {
       assertThat(errors.get("database.hostname")).contains("17.4", "skip", "17.7");
@@ -250,7 +247,7 @@ class OneTableTaskIT {
   @Test
   void should_fail_the_task_on_an_unexpected_exception() throws Exception {
     install(new CdcDatabase());
-    try (DrivenCdcTask task = new DrivenCdcTask(settings())) {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.oneTable())) {
       database.run(INSERT.formatted(1, 3));
       task.await(3);
       task.offsetFailure.set(new IllegalStateException("a defect"));
@@ -264,28 +261,7 @@ class OneTableTaskIT {
 
   private void install(CdcDatabase created) throws Exception {
     database = created;
-    database.run(
-        "CREATE SCHEMA small", "CREATE ROLE small_relay LOGIN REPLICATION PASSWORD 'secret'");
-    runFile("schema/one-table/outbox.sql");
-    runFile(OneTable.REPAIR);
-  }
-
-  private void runFile(String file) throws IOException, SQLException {
-    try (Connection owner = database.connect()) {
-      CdcDatabase.run(
-          owner, NAMES, Files.readString(Path.of(System.getProperty("outbox.root"), file)));
-    }
-  }
-
-  private Map<String, String> settings(String... changes) {
-    Map<String, String> settings = database.settings(changes);
-    settings.putAll(
-        Map.of(
-            "connector.class", OneTableOutboxSource.class.getName(),
-            "database.user", "small_relay",
-            "slot.name", "small",
-            "publication.name", "small"));
-    return settings;
+    database.installOneTable();
   }
 
   /** Writes WAL without an event, and waits until the slot is confirmed beyond it. */

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 
 /** A converter that writes schemas must not see which route an event took. */
 @Tag("ci")
@@ -61,22 +60,18 @@ class RecordBytesIT {
   void should_give_the_bytes_of_debeziums_streamed_row_by_every_route() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
       database.run("SELECT outbox_create('public', 'renamed')");
-      database.dropSlots();
-      database.run(EVENT.formatted("outbox_write"));
-      database.install();
       database.install("SET outbox.table_name = renamed");
       database.run(
-          EVENT.formatted("outbox_write"),
           EVENT.formatted("outbox_write"),
           EVENT.formatted("renamed_write"),
           "ALTER TABLE renamed RENAME TO moved");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        task.await(5); // The renamed outbox's event comes from both the slot and the table.
+        task.await(2);
+        assertThat(task.eventsFromTable()).isEqualTo(2);
+        database.awaitStreamed(task, EVENT.formatted("outbox_write"));
 
-        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(2);
         assertThat(task.events.stream().map(RecordBytesIT::keyAndValue))
-            .hasSize(5)
             .containsOnly(
                 List.of(
                     "{\"schema\":{\"type\":\"string\",\"optional\":false},\"payload\":\"o-1\"}",
@@ -96,24 +91,23 @@ class RecordBytesIT {
       for (int i = 0; i < OWN_COLUMNS.size(); i++) {
         database.run("ALTER TABLE outbox ADD own_%d %s".formatted(i, OWN_COLUMNS.get(i)));
       }
-      database.dropSlots();
+
       database.write("outbox_write", 1, 1);
       database.run("ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat");
-      database.install();
-      database.write("outbox_write", 2, 2);
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        task.await(2);
+        task.await(1);
+        assertThat(task.eventsFromTable()).isOne();
+        SourceRecord streamed = database.awaitStreamed(task, EVENT.formatted("outbox_write"));
 
-        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(1);
         assertThat(columns(task.events.get(0)))
             .hasSizeGreaterThan(OWN_COLUMNS.size())
-            .containsExactlyElementsOf(columns(task.events.get(1)));
+            .containsExactlyElementsOf(columns(streamed));
         for (int i = 0; i < OWN_COLUMNS.size(); i++) {
           if (OWN_COLUMNS.get(i).contains("DEFAULT '")) {
             assertThat(ownColumn(task.events.get(0), i))
                 .as(OWN_COLUMNS.get(i))
-                .isEqualTo(ownColumn(task.events.get(1), i));
+                .isEqualTo(ownColumn(streamed, i));
           }
         }
       }
@@ -138,17 +132,17 @@ class RecordBytesIT {
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.await(1);
-        database.awaitStreaming(task);
+        SourceRecord streamed = database.awaitStreamed(task, EVENT.formatted("outbox_write"));
         if (isDropped) {
           database.run("ALTER PUBLICATION outbox DROP TABLE outbox");
         }
         database.write("outbox_write", 2, 2);
-        task.await(2);
+        task.pollUntil(() -> task.payloads.contains(2));
 
-        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(isDropped ? 2 : 1);
-        assertThat(columns(task.events.get(0)))
-            .noneMatch(column -> column.startsWith("secret"))
-            .containsExactlyElementsOf(columns(task.events.get(1)));
+        assertThat(task.eventsFromTable()).isGreaterThanOrEqualTo(isDropped ? 2 : 1);
+        assertThat(columns(streamed)).noneMatch(column -> column.startsWith("secret"));
+        assertThat(task.events.stream().map(RecordBytesIT::columns))
+            .containsOnly(columns(streamed));
       }
     }
   }
@@ -175,10 +169,6 @@ class RecordBytesIT {
 
   private static Struct row(SourceRecord change) {
     return ((Struct) change.value()).getStruct("after");
-  }
-
-  private static boolean isFromTable(SourceRecord record) {
-    return record instanceof CdcEvent event && event.source() == CdcEvent.Source.TABLE;
   }
 
   private static List<String> keyAndValue(SourceRecord change) {

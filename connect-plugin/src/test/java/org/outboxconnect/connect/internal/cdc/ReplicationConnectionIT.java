@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ class ReplicationConnectionIT {
             new DrivenCdcTask(
                 database.settings(
                     "fast.path.enabled", fastPath, "max.queue.size.in.bytes", QUEUE_BYTES))) {
-      task.await(0);
+      database.awaitStreaming(task);
       writeLargeEvents(database, BACKLOG);
       awaitFullSockets(database);
       assertThat(database.has("SELECT 1 FROM pg_replication_slots WHERE active")).isTrue();
@@ -54,7 +55,8 @@ class ReplicationConnectionIT {
       database.run(alter + "transaction_timeout = '2s'", alter + "idle_session_timeout = '2s'");
       try (DrivenCdcTask task =
           new DrivenCdcTask(database.settings("max.queue.size.in.bytes", QUEUE_BYTES))) {
-        task.await(0);
+        database.awaitStreaming(task);
+        List<String> sender = database.senders();
         writeLargeEvents(database, BACKLOG);
         awaitFullSockets(database);
         try (Connection other = database.connect()) {
@@ -62,6 +64,7 @@ class ReplicationConnectionIT {
               .hasMessageContaining("transaction timeout");
         }
 
+        assertThat(database.senders()).isEqualTo(sender);
         assertThat(task.await(BACKLOG)).hasSize(BACKLOG);
         assertThat(task.count("sessions-opened-total")).isOne();
       }
@@ -73,7 +76,8 @@ class ReplicationConnectionIT {
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task =
             new DrivenCdcTask(database.settings("driver.options", "-c wal_sender_timeout=1s"))) {
-      task.await(0);
+      database.awaitStreaming(task);
+      List<String> sender = database.senders();
       String later = database.texts("SELECT now() + '2s'").get(0);
       Wait.require(
           "a later status",
@@ -81,6 +85,7 @@ class ReplicationConnectionIT {
           () ->
               database.has(
                   "SELECT 1 FROM pg_stat_replication WHERE now() > '%s'".formatted(later)));
+      assertThat(database.senders()).isEqualTo(sender);
       database.write("outbox_write", 1, 1);
 
       assertThat(task.await(1)).containsExactly(1);

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
-/** Where streaming resumes. The fault model restores and promotes real servers. */
+/** Where delivery resumes. The fault model restores and promotes real servers. */
 @Tag("ci")
 class ResumeIT {
 
@@ -33,6 +32,7 @@ class ResumeIT {
   @BeforeEach
   void create() throws SQLException {
     database = new CdcDatabase();
+    database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
   }
 
   @AfterEach
@@ -42,8 +42,8 @@ class ResumeIT {
 
   @ParameterizedTest
   @CsvSource({"1, false", "3, false", "4, false", "6, false", "5, true"})
-  void should_resume_right_after_the_stored_offset_when_the_slot_is_behind_it(
-      int delivered, boolean isDebeziums) throws Exception {
+  void should_resume_right_after_the_offset_of_an_earlier_reader(int delivered, boolean isDebeziums)
+      throws Exception {
     database.write("outbox_write", 1, 3);
     try (Connection connection = database.connect()) {
       connection
@@ -56,7 +56,7 @@ class ResumeIT {
                       .map("%1$032d,order,a,Placed,%1$d\n"::formatted)
                       .collect(Collectors.joining())));
     }
-    Map<String, Object> offset = unconfirmedOffset(7, delivered);
+    Map<String, Object> offset = earlierOffset(7, delivered);
     if (isDebeziums) {
       offset.keySet().removeIf(key -> key.startsWith("outbox_"));
     }
@@ -72,13 +72,13 @@ class ResumeIT {
   }
 
   @Test
-  void should_send_the_whole_slot_and_report_a_gap_when_the_offset_is_from_another_history()
+  void should_send_the_pending_rows_and_report_a_gap_when_the_offset_is_from_another_history()
       throws Exception {
     Map<String, Object> offset = offsetOfAnotherHistory();
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings(), offset)) {
       assertThat(task.await(4)).isEqualTo(range(1, 4));
-      assertThat(database.status("possible_gap")).contains("another WAL history");
+      assertThat(database.status("possible_gap")).contains("restore");
       task.pollUntil(() -> task.count("possible-gaps-total") > 0); // by the heartbeat's thread
       assertThat(task.count("possible-gaps-total")).isOne();
     }
@@ -90,7 +90,7 @@ class ResumeIT {
     Map<String, Object> offset = offsetOfAnotherHistory();
 
     assertThatThrownBy(() -> new DrivenCdcTask(exactlyOnce(), offset))
-        .hasMessageContainingAll("another WAL history", "delete its offsets");
+        .hasMessageContainingAll("restore", "delete its offsets");
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce())) {
       assertThat(task.await(4)).isEqualTo(range(1, 4));
     }
@@ -105,39 +105,42 @@ class ResumeIT {
   void should_keep_the_order_of_a_transaction_across_savepoints_and_a_restart(String pair)
       throws Exception {
     writePairs(pair);
-    Map<String, Object> offset = unconfirmedOffset(100, 51);
+    DrivenCdcTask killed = new DrivenCdcTask(exactlyOnce());
+    killed.killAfter(51, database);
+    assertThat(killed.payloads).isEqualTo(range(1, 51));
 
-    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
+    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), killed.storedOffset)) {
       assertThat(task.await(49)).isEqualTo(range(52, 100));
     }
   }
 
   @Test
-  void should_resume_with_duplicates_when_verifying_the_offset_exceeds_temp_file_limit()
+  void should_resume_with_duplicates_when_finding_an_earlier_offset_exceeds_temp_file_limit()
       throws Exception {
     String alter = "ALTER DATABASE " + database.settings().get("database.dbname");
     database.run(alter + " SET temp_file_limit = 1024", alter + " SET work_mem = 1024");
     database.write("outbox_write", 1, 2);
     database.run( // twice what memory and the temporary file hold
         "SELECT outbox_write('order', 'a', 'Placed', to_jsonb(n), headers => jsonb_build_object('h', repeat('x', 4000))) FROM generate_series(3, 1000) AS n");
-    Map<String, Object> offset = unconfirmedOffset(1_000, 100);
+    Map<String, Object> offset = earlierOffset(1_000, 100);
 
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
-      assertThat(task.await(902))
-          .isEqualTo(Stream.concat(Stream.of(1, 2), range(101, 1_000).stream()).toList());
+      assertThat(task.await(1_000)).isEqualTo(range(1, 1_000));
       assertThat(Files.readString(database.server().logFile())).contains("temp_file_limit");
       assertThat(database.status("possible_gap")).isNull();
     }
   }
 
-  @Test
-  void should_ignore_the_offset_of_another_slot() throws Exception {
-    database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox", "second"})
+  void should_ignore_the_offset_of_another_slot(String slot) throws Exception {
     database.write("outbox_write", 1, 2);
     database.write("outbox_write", 3, 4);
-    Map<String, Object> offset = unconfirmedOffset(4, 4);
+    Map<String, Object> offset = earlierOffset(4, 4);
+    offset.put("outbox_source", "another/outbox");
 
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings("slot.name", "second"), offset)) {
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(database.parking("slot.name", slot), offset, true)) {
       assertThat(task.await(4)).isEqualTo(range(1, 4));
     }
   }
@@ -145,7 +148,7 @@ class ResumeIT {
   @Test
   void should_deliver_what_a_slot_that_was_recreated_by_hand_has_missed() throws Exception {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.await(0);
+      database.awaitStreaming(task);
       database.dropSlots();
       database.write("outbox_append", 1, 1);
       database.write("outbox_write", 2, 2);
@@ -168,7 +171,7 @@ class ResumeIT {
     database.write("outbox_write", 1, 1);
     database.run("SELECT pg_logical_emit_message(true, 'other', 'x')");
     database.write("outbox_write", 2, 4);
-    Map<String, Object> offset = unconfirmedOffset(4, 2);
+    Map<String, Object> offset = earlierOffset(4, 2);
     List<String> keys =
         List.of(
             "lsn",
@@ -190,17 +193,17 @@ class ResumeIT {
     try (DrivenCdcTask task = new DrivenCdcTask(settings, offset)) {
       assertThat(task.await(2)).containsExactly(3, 4);
       assertThat(task.count("sessions-opened-total")).isOne();
-      assertThat(database.has("SELECT 1 FROM pg_replication_slots WHERE active")).isTrue();
+      database.requireLiveStream(task);
       assertThat(database.status("possible_gap")).isNull();
     }
   }
 
   @Test
-  void should_verify_an_offset_that_follows_another_application_s_message() throws Exception {
+  void should_find_an_offset_that_follows_another_application_s_message() throws Exception {
     database.write("outbox_write", 1, 1);
     database.run("SELECT pg_logical_emit_message(true, 'other', 'x')");
     database.write("outbox_write", 2, 3);
-    Map<String, Object> offset = unconfirmedOffset(3, 2);
+    Map<String, Object> offset = earlierOffset(3, 2);
 
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
       assertThat(task.await(1)).containsExactly(3);
@@ -220,21 +223,30 @@ class ResumeIT {
     return database.settings("exactly.once.support", "required");
   }
 
-  /** A restored server reuses LSNs and transaction IDs, but not the commit time. */
+  /**
+   * A restore brings back the pending rows, and takes back the record of the task that sent them.
+   */
   private Map<String, Object> offsetOfAnotherHistory() throws Exception {
-    database.write("outbox_write", 1, 2);
-    database.write("outbox_write", 3, 4);
-    Map<String, Object> offset = unconfirmedOffset(4, 4);
-    offset.put("ts_usec", (Long) offset.get("ts_usec") - 1);
-    return offset;
+    database.write("outbox_append", 1, 4);
+    DrivenCdcTask task = new DrivenCdcTask(database.settings());
+    try (task) {
+      task.await(4);
+    }
+    database.runWithoutTriggers("UPDATE outbox SET published_at = NULL; DELETE FROM outbox_runs");
+    return task.storedOffset;
   }
 
-  /** What a worker has stored if it crashed before it could confirm anything. */
-  private Map<String, Object> unconfirmedOffset(int written, int delivered) throws Exception {
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+  /**
+   * What an earlier release has stored if it crashed before it could confirm or settle anything.
+   * The connector of a second slot still makes offsets of that form.
+   */
+  private Map<String, Object> earlierOffset(int written, int delivered) throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings("slot.name", "second"))) {
       task.confirms = false;
       task.await(written);
-      return new HashMap<>(task.events.get(delivered - 1).sourceOffset());
+      Map<String, Object> offset = new HashMap<>(task.events.get(delivered - 1).sourceOffset());
+      offset.put("outbox_source", "outbox/outbox");
+      return offset;
     } finally {
       Wait.require(
           "the slot to be released",

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /** A connector's settings and an event, without a server. */
@@ -32,13 +32,16 @@ final class SampleOutbox {
 
   static SourceRecord event() {
     Map<String, ColumnType> types = new LinkedHashMap<>();
-    List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers")
-        .forEach(column -> types.put(column, ColumnType.TEXT));
+    Map<String, Column> columns = new HashMap<>();
+    for (String column :
+        List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers")) {
+      types.put(column, ColumnType.TEXT);
+      columns.put(column, new Column(true, null, -1));
+    }
     ChangeEvents events = new ChangeEvents(config(Map.of()));
     return events.storedRow(
-        events.table("public", "outbox", types, Map.of()),
+        events.table("public", "outbox", types, columns),
         new Object[] {EVENT_ID, "order", "a", "Placed", "1", "{}"},
-        Position.NONE,
-        CdcEvent.Source.TABLE);
+        new RowKey(1, 1, EVENT_ID));
   }
 }

@@ -73,20 +73,14 @@ class ServerObstaclesIT {
         });
     try (DrivenCdcTask task = new DrivenCdcTask(database.defaults());
         SteadyWriter writer = new SteadyWriter(database)) {
-      writer.awaitNext(task);
+      writer.pollUntil(task, () -> task.events.stream().anyMatch(DrivenCdcTask::isStreamed));
       new Thread(huge).start();
       writer.pollUntil(task, huge::isDone);
       huge.get();
-      String commit = database.texts("SELECT pg_current_wal_lsn()").get(0);
-      String passed =
-          "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'".formatted(commit);
-
-      writer.pollUntil(
-          task,
-          () -> "slot_stalled".equals(database.status("problem_code")) || database.has(passed));
-      assertThat(database.status("problem")).contains("large transaction", "from the table");
       writer.awaitNext(task);
-      assertThat(database.has(passed)).as("the stream has passed the transaction").isFalse();
+      assertThat(DrivenCdcTask.isStreamed(task.events.getLast()))
+          .as("the stream has passed the transaction")
+          .isFalse();
 
       writer.assertStreamingResumes(database, task, 1);
       assertThat(database.status("possible_gap")).isNull();

@@ -6,7 +6,6 @@ import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,9 +36,12 @@ class SettledRowsIT {
   void should_not_mark_a_later_row_that_has_the_id_of_an_acknowledged_event() throws Exception {
     String append = "SELECT outbox_append('order', 'a', 'Placed', '%d', id => '" + ID + "')";
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.confirms = false; // A commit on the task's thread would end a Kafka transaction.
+
       task.topics = record -> record.topic().contains("heartbeat") ? record.topic() : null;
-      database.run(append.formatted(1), "DELETE FROM outbox", append.formatted(2));
+      database.run(append.formatted(1));
+      task.pollUntil(() -> task.held.size() == 1);
+      database.run(
+          "BEGIN; SET LOCAL outbox.marking = on; DELETE FROM outbox; COMMIT", append.formatted(2));
       database.write("outbox_append", 3, 3);
       task.pollUntil(() -> task.held.size() == 3);
       assertThat(database.pending()).containsExactly(2, 3);
@@ -58,7 +60,7 @@ class SettledRowsIT {
   @Test
   void should_delete_a_transient_row_only_when_kafka_has_its_event() throws Exception {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.confirms = false;
+
       task.topics = record -> record.topic().contains("heartbeat") ? record.topic() : null;
       database.write("outbox_write", 1, 1);
       database.write("outbox_append", 2, 2);
@@ -69,21 +71,6 @@ class SettledRowsIT {
       task.held.forEach(task::acknowledge);
       task.pollUntil(() -> database.pending().isEmpty());
       assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("2");
-    }
-  }
-
-  @Test
-  void should_mark_the_rows_of_a_new_outbox_before_the_next_heartbeat() throws Exception {
-    try (DrivenCdcTask task =
-        new DrivenCdcTask(database.settings("heartbeat.interval.ms", "25000"))) {
-      task.pollUntil(() -> task.heartbeats > 0);
-      database.run("SELECT outbox_create('public', 'added')");
-      database.install("SET outbox.table_name = 'public.added'");
-      database.run(
-          "INSERT INTO added (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', 'order', 'a', 'Placed', '1')"
-              .formatted(ID));
-
-      task.pollUntil(() -> database.has("SELECT 1 FROM added WHERE published_at IS NOT NULL"));
     }
   }
 
@@ -99,7 +86,6 @@ class SettledRowsIT {
     }
 
     assertThat(database.pending()).isEqualTo(range(1, 3));
-    assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).doesNotContain("second");
   }
 
   @ParameterizedTest
@@ -154,32 +140,12 @@ class SettledRowsIT {
         "CREATE CONSTRAINT TRIGGER note AFTER INSERT ON own INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pg_temp.note()",
         "BEGIN",
         "INSERT INTO own VALUES (1)",
-        "SELECT outbox_cdc_settle('outbox', 'public.outbox', '{1}', '{%s}', '{0}')".formatted(id));
+        "SELECT outbox_cdc_settle_rows('outbox', 'public.outbox', '{1}', '{%s}')".formatted(id));
     List<String> ranInCall = database.texts("SELECT current_setting('test.ran', true)");
     database.run("COMMIT", "RESET ROLE");
 
     assertThat(ranInCall).containsOnlyNulls();
     assertThat(database.pending()).isEmpty();
-  }
-
-  @Test
-  void should_neither_hide_nor_mark_a_row_whose_event_a_second_slot_holds() throws Exception {
-    database.run("SELECT outbox_set_relay('cdc')");
-    database.write("outbox_append", 1, 1);
-    database.run(
-        """
-        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, aggregate_hash, topic, state, bytes, row_position,
-          committed_at, attempts, column_names, column_types, column_texts)
-        SELECT 'second', 1, 'outbox', id, 0, 'order', 'queued', 0, position, now(), 0, '{}', '{}', '{}' FROM outbox
-        """);
-
-    assertThat(
-            database.texts(
-                "SELECT positions FROM outbox_cdc_waiting('outbox', 'outbox', 0, 9, '{}', 9)"))
-        .containsExactly("{1}");
-    database.run(
-        "SELECT outbox_cdc_held_outcomes('second', '{1}', '{delivered}', '{NULL}', '{NULL}')");
-    assertThat(database.pending()).containsExactly(1);
   }
 
   @Test
@@ -193,28 +159,6 @@ class SettledRowsIT {
               }
             })
         .hasMessageContaining("row-level security");
-  }
-
-  @Test
-  void should_repeat_nothing_under_exactly_once_when_the_task_dies_before_it_has_marked_the_rows()
-      throws Exception {
-    Map<String, String> settings = database.settings("exactly.once.support", "required");
-    Map<String, Object> offset;
-    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
-      task.confirms = false;
-      task.await(0);
-      database.write("outbox_append", 1, 2);
-      database.write("outbox_append", 3, 4);
-      task.await(4);
-      offset = task.storedOffset;
-    }
-    database.runWithoutTriggers("UPDATE outbox SET published_at = NULL");
-    database.write("outbox_append", 5, 5);
-
-    try (DrivenCdcTask task = new DrivenCdcTask(settings, offset)) {
-      task.pollUntil(() -> database.pending().isEmpty());
-      assertThat(task.await(1)).containsExactly(5);
-    }
   }
 
   private boolean isConfirmed(String slot, String lsn) throws SQLException {

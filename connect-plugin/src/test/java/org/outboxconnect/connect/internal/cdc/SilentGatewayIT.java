@@ -2,15 +2,9 @@ package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,8 +25,6 @@ class SilentGatewayIT {
   private static final String END_OWN_CONNECTION =
       "SELECT pg_sleep(1); SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'outbox-cdc'";
 
-  private static volatile int gatewayPort;
-
   @Test
   void should_resume_when_all_connections_are_dropped() throws Exception {
     try (CdcDatabase database = new CdcDatabase();
@@ -52,9 +44,9 @@ class SilentGatewayIT {
     try (CdcDatabase database = new CdcDatabase();
         TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
         TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
-      gatewayPort = gateway.port();
+      StreamSockets.port = gateway.port();
       Map<String, String> settings =
-          database.settings("driver.socketFactory", Sockets.class.getName());
+          database.settings("driver.socketFactory", StreamSockets.class.getName());
 
       assertThat(timeToResume(database, settings, gateway, oldRoute))
           .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
@@ -68,10 +60,13 @@ class SilentGatewayIT {
     try (CdcDatabase database = new CdcDatabase();
         TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
         TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
-      gatewayPort = gateway.port();
+      StreamSockets.port = gateway.port();
       Map<String, String> settings =
           database.settings(
-              "driver.socketFactory", Sockets.class.getName(), "status.update.interval.ms", "100");
+              "driver.socketFactory",
+              StreamSockets.class.getName(),
+              "status.update.interval.ms",
+              "100");
 
       assertThat(timeToResume(database, settings, gateway, oldRoute, END_OWN_CONNECTION))
           .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
@@ -99,6 +94,8 @@ class SilentGatewayIT {
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
       database.write("outbox_write", 1, 1);
       task.await(1);
+      database.requireLiveStream(task);
+      List<String> dropped = database.senders();
       assertThat(oldRoute.connections()).isPositive();
       gateway.moveTo(database.server().port());
       oldRoute.stall();
@@ -110,35 +107,10 @@ class SilentGatewayIT {
 
       Duration time = Duration.ofNanos(System.nanoTime() - start);
       assertThat(task.payloads.stream().distinct()).containsExactly(1, 2, 3);
-      // The table can supply the events before the session has noticed the dead stream.
-      task.pollUntil(() -> task.count("sessions-opened-total") == 2);
+      task.pollUntil(() -> !dropped.containsAll(database.senders()));
+      database.requireLiveStream(task);
       assertThat(debeziumThreads(settings)).hasSize(1);
       return time;
-    }
-  }
-
-  /** Routes only the reader's connections through the gateway. */
-  public static final class Sockets extends DriverSocketFactory {
-    private final boolean isReaders;
-
-    public Sockets(Properties properties) {
-      isReaders =
-          properties.getProperty("replication") != null
-              || properties.getProperty("ApplicationName").startsWith("Debezium");
-    }
-
-    @Override
-    public Socket createSocket() {
-      return new Socket() {
-        @Override
-        public void connect(SocketAddress server, int timeout) throws IOException {
-          super.connect(
-              isReaders
-                  ? new InetSocketAddress(InetAddress.getLoopbackAddress(), gatewayPort)
-                  : server,
-              timeout);
-        }
-      };
     }
   }
 }

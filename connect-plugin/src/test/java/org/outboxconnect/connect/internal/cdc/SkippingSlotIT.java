@@ -36,10 +36,11 @@ class SkippingSlotIT {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       database.write("second_append", 1, 1);
       task.pollUntil(this::isSettled);
+      database.awaitStreaming(task);
       setPartitions("UNLOGGED");
       database.write("second_append", 2, 3);
       task.await(3);
-      assertThat(task.count("sessions-opened-total")).as("has missed rows").isGreaterThan(1);
+      assertThat(task.events.subList(1, 3)).noneMatch(DrivenCdcTask::isStreamed);
 
       setPartitions("LOGGED");
       database.write("second_append", 4, 4);
@@ -124,7 +125,7 @@ class SkippingSlotIT {
       CdcDatabase.run(admin, ADD_SECOND);
       SchemaScripts.ROLES.apply(admin);
     }
-    task.await(0);
+    database.awaitStreaming(task);
     Connection writer = database.connect();
     writer.setAutoCommit(false);
     CdcDatabase.write(writer, "second_write", 0, 0);

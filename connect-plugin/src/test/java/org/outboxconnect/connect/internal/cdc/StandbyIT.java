@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.connect.OutboxCdcSource;
-import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresReaderLock;
 import org.outboxconnect.connect.internal.cdc.store.ReaderLock;
@@ -55,12 +54,8 @@ class StandbyIT {
       database.write("outbox_write", 3, 4);
 
       assertThat(second.await(2)).isEqualTo(range(3, 4));
-      second.pollUntil(
-          () -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1000000"));
-      database.write("outbox_write", 5, 5);
-      assertThat(second.await(3)).isEqualTo(range(3, 5));
-      assertThat(second.events.stream().map(event -> ((CdcEvent) event).source()))
-          .containsExactly(CdcEvent.Source.TABLE, CdcEvent.Source.TABLE, CdcEvent.Source.SLOT);
+      assertThat(second.eventsFromTable()).isEqualTo(2);
+      database.requireLiveStream(second);
       assertThat(first.payloads).isEqualTo(range(1, 2));
       assertThat(database.status("concat(problem, possible_gap)")).isEmpty();
     }
@@ -94,24 +89,6 @@ class StandbyIT {
         ReaderLock other = lock(database.settings("task.index", "0", "slot.name", "other"))) {
       assertThat(one.acquire()).isTrue();
       assertThat(other.acquire()).isTrue();
-    }
-  }
-
-  @Test
-  void should_take_over_from_the_slot_when_an_event_exists_only_there() throws Exception {
-    try (DrivenCdcTask second = new DrivenCdcTask(settings(1))) {
-      try (DrivenCdcTask first = new DrivenCdcTask(settings(0))) {
-        database.write("outbox_write", 1, 1);
-        first.pollUntil(() -> !first.events.isEmpty() && database.pending().isEmpty());
-        second.pollUntil(() -> isNamed("outbox-standby 1"));
-      }
-      database.write("outbox_write", 2, 2);
-      database.run("DELETE FROM outbox");
-      database.write("outbox_write", 3, 3);
-
-      second.pollUntil(() -> second.payloads.containsAll(range(2, 3)));
-
-      assertThat(second.payloads).endsWith(2, 3);
     }
   }
 

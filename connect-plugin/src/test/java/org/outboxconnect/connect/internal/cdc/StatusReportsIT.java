@@ -23,21 +23,25 @@ class StatusReportsIT {
       task.confirms = false;
       String start = now(database);
       task.pollUntil(() -> isDeliveredUntil(database, start));
-      String confirmed = database.texts(CONFIRMED).get(0);
 
       task.topics = record -> isHeartbeat(record) ? record.topic() : null;
       database.write("outbox_write", 1, 1);
       String written = now(database);
+      String isConfirmed =
+          CONFIRMED
+              + " WHERE confirmed_flush_lsn >= '%s'"
+                  .formatted(database.texts("SELECT pg_current_wal_insert_lsn()").get(0));
       task.await(1);
       int heartbeats = task.heartbeats;
       task.pollUntil(() -> task.heartbeats > heartbeats + 3);
       assertThat(task.held).hasSize(1);
       assertThat(isDeliveredUntil(database, written)).isFalse();
+      assertThat(database.has(isConfirmed)).isFalse();
 
       task.topics = SourceRecord::topic;
       task.acknowledge(task.held.get(0));
       task.pollUntil(() -> isDeliveredUntil(database, written));
-      assertThat(database.texts(CONFIRMED)).containsExactly(confirmed);
+      task.pollUntil(() -> database.has(isConfirmed));
       assertThat(database.status("publish_errors")).isEqualTo("0");
     }
   }

@@ -81,13 +81,9 @@ final class SteadyWriter implements AutoCloseable {
    */
   void assertStreamingResumes(CdcDatabase database, DrivenCdcTask task, int first)
       throws Exception {
-    pollUntil(
-        task,
-        () ->
-            database.status("problem") == null
-                && database.has("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18")
-                && database.has(
-                    "SELECT 1 FROM pg_replication_slots WHERE active AND slot_type = 'logical'"));
+    pollUntil(task, () -> database.status("problem") == null && !database.senders().isEmpty());
+    int earlier = task.events.size();
+    pollUntil(task, () -> task.events.stream().skip(earlier).anyMatch(DrivenCdcTask::isStreamed));
     awaitNext(task);
     close();
     pollUntil(task, () -> database.pending().isEmpty());

@@ -17,12 +17,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.OutboxName;
-import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.postgresql.internal.Positions;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
@@ -71,8 +70,6 @@ class TableRowsIT {
     String isStopped = "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted";
     database.dropSlots();
     database.run(
-        "DELETE FROM outbox_baselines",
-        "GRANT INSERT, DELETE ON outbox TO relay", // Only such a role's events could be lost.
         "CREATE FUNCTION stop() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NULL; END'",
         "CREATE TRIGGER stop BEFORE UPDATE ON outbox_registry EXECUTE FUNCTION stop()",
         "SELECT pg_advisory_lock(1)");
@@ -82,7 +79,7 @@ class TableRowsIT {
 
     database.run(
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-        "SELECT outbox_start_baselines('outbox')");
+        "SELECT outbox_use_slots('outbox')");
     assertThat(database.has(isStopped)).isTrue();
     database.run("SELECT pg_advisory_unlock(1)");
 
@@ -143,21 +140,14 @@ class TableRowsIT {
 
   @Test
   @Tag("extended")
-  void should_continue_a_backlog_after_the_server_has_ended_its_idle_connection() throws Exception {
+  void should_continue_a_backlog_after_the_server_has_ended_its_connections() throws Exception {
+    database.write("outbox_write", 1, 5_000);
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.await(0);
-      giveUpSlot(task);
-      database.write("outbox_write", 1, 5_000);
       task.pollUntil(() -> !task.payloads.isEmpty());
-      long sessions = task.count("sessions-opened-total");
-
-      Wait.require(
-          "the reader to lose its lock",
-          DrivenCdcTask.TIMEOUT,
-          () -> !database.has("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'"));
+      database.disconnectRelay();
 
       assertThat(task.await(5_000)).isEqualTo(range(1, 5_000));
-      assertThat(task.count("sessions-opened-total")).isGreaterThan(sessions);
+      assertThat(task.count("sessions-opened-total")).isEqualTo(2);
     }
   }
 
@@ -175,26 +165,24 @@ class TableRowsIT {
     database.run(
         "SELECT outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 890000))) FROM generate_series(1, 9)");
 
-    PendingStore.Page<PendingStore.Stored> page = readFirstPage();
+    PendingStore.Page page = readFirstPage();
 
-    assertThat(page.until()).isEqualTo(105);
-    assertThat(page.rows()).hasSize(105);
+    assertThat(page.until()).isEqualTo(100);
+    assertThat(page.rows()).hasSize(100);
   }
 
   @Test
-  void should_not_end_a_page_between_rows_that_share_a_position() throws Exception {
-    database.dropSlots();
-    for (int i = 0; i < 7; i++) {
+  void should_send_all_large_rows_that_share_a_position() throws Exception {
+    for (int i = 0; i < 25; i++) {
       database.run(
           "ALTER SEQUENCE outbox_position_seq RESTART",
-          "SELECT outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 890000)))");
+          "SELECT outbox_write('o', 'a' || %d, 'E', to_jsonb(repeat('x', 890000)))".formatted(i));
     }
     database.write("outbox_write", 1, 1);
 
-    PendingStore.Page<PendingStore.Stored> page = readFirstPage();
-
-    assertThat(page.until()).isOne();
-    assertThat(page.rows()).hasSize(7);
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      assertThat(task.await(26)).hasSize(26).endsWith(1);
+    }
   }
 
   @Test
@@ -216,37 +204,14 @@ class TableRowsIT {
     assertThat(Long.parseLong(database.texts(read).get(0))).isLessThan(10_000);
   }
 
-  @Test
-  void should_flush_again_only_for_a_row_that_the_last_flush_does_not_cover() throws Exception {
-    database.dropSlots();
-    database.write("outbox_write", 1, 2);
-    try (Connection open = database.connect();
-        CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
-      CdcDatabase.run(open, "SET synchronous_commit = off", "BEGIN");
-      CdcDatabase.write(open, "outbox_write", 3, 3);
-      store.register();
-      PendingStore rows = store.pendingRows();
-      OutboxName outbox = rows.baselines(false).get(0).outbox();
-      List<Long> flushed = new ArrayList<>();
-
-      for (long position = 1; position <= 3; position++) {
-        assertThat(rows.read(outbox, position - 1, position, new long[0], Position.NONE).rows())
-            .hasSize(1);
-        flushed.add(rows.flush(outbox));
-        CdcDatabase.run(open, "COMMIT");
-      }
-
-      assertThat(flushed.get(1)).isEqualTo(flushed.get(0));
-      assertThat(flushed.get(2)).isGreaterThan(flushed.get(0));
-    }
-  }
-
-  private PendingStore.Page<PendingStore.Stored> readFirstPage() throws SQLException {
+  private PendingStore.Page readFirstPage() throws SQLException {
     try (CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
-      store.register();
-      PendingStore rows = store.pendingRows();
-      OutboxName outbox = rows.baselines(false).get(0).outbox();
-      return rows.read(outbox, 0, Long.MAX_VALUE, new long[0], Position.NONE);
+      return store
+          .pendingRows()
+          .page(
+              store.register().outboxes().getFirst(),
+              Positions.Scan.after(0),
+              PendingStore.Content.WAITING_EVENTS);
     }
   }
 

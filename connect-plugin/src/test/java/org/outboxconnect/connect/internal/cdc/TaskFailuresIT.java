@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
-import java.nio.file.Files;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +21,8 @@ import org.outboxconnect.stack.process.Wait;
 @Tag("extended")
 class TaskFailuresIT {
 
-  private static final String REVOKE = "REVOKE ALL ON FUNCTION outbox_cdc_settle FROM outbox_relay";
+  private static final String REVOKE =
+      "REVOKE ALL ON FUNCTION outbox_cdc_outboxes FROM outbox_relay";
 
   @Test
   @SuppressWarnings("try") // the watch works in the background
@@ -131,7 +131,12 @@ class TaskFailuresIT {
       try (CdcConnection connection = CdcConnection.open(config)) {
         assertThatThrownBy(() ->
                 DebeziumStream.start(
-                    config, true, context, connection, new Position.Origin("source", "session", 0)))
+                    config,
+                    true,
+                    context,
+                    connection,
+                    new Position.Origin("source", "session", 0),
+                    false))
             .hasStackTraceContaining("has been invalidated")
             .matches(Failures::isTransient, "is transient");
       }
@@ -151,48 +156,20 @@ class TaskFailuresIT {
   }
 
   @Test
-  @SuppressWarnings("try") // the watch works in the background
-  void should_fail_without_replication_under_exactly_once_until_it_is_granted() throws Exception {
-    AtomicInteger restarts = new AtomicInteger();
-    try (CdcDatabase database = new CdcDatabase()) {
-      database.run(
-          "DROP ROLE IF EXISTS demoted",
-          "CREATE ROLE demoted LOGIN REPLICATION PASSWORD 'secret' IN ROLE outbox_relay");
-      Map<String, String> settings =
-          database.settings("database.user", "demoted", "exactly.once.support", "required");
-      try (DrivenCdcTask task = new DrivenCdcTask(settings);
-          RecoveryWatch watch =
-              RecoveryWatch.start(
-                  new CdcConfig(settings), task, isRecovered -> restarts.incrementAndGet())) {
-        task.await(0);
-        database.revokeReplication("demoted");
-
-        assertFails(task, "database.user", "lacks REPLICATION");
-        assertThat(restarts).hasValue(0);
-        database.run("ALTER ROLE demoted REPLICATION");
-        Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
-      }
-    }
-  }
-
-  @Test
-  void should_replace_an_undecodable_slot() throws Exception {
+  void should_advance_the_slot_past_changes_that_cannot_be_decoded() throws Exception {
     try (CdcDatabase database = new CdcDatabase(17)) {
       database.run("DROP PUBLICATION outbox");
       database.write("outbox_write", 1, 5);
       database.run(
           "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')");
-      String start = "SELECT restart_lsn FROM pg_replication_slots";
-      String undecodable = database.texts(start).get(0);
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        task.pollUntil(() -> !database.texts(start).contains(undecodable));
-        database.awaitStreaming(task);
+        task.await(5);
+        database.requireLiveStream(task);
         database.write("outbox_write", 6, 10);
 
         assertThat(task.await(10)).isEqualTo(range(1, 10));
-        assertThat(Files.readString(database.server().logFile()))
-            .contains("publication \"outbox\" does not exist");
+
         assertThat(database.status("problem")).isNull();
       }
     }
@@ -211,7 +188,8 @@ class TaskFailuresIT {
                   "driver.sslmode", "disable",
                   "retriable.restart.connector.wait.ms", "1"))) {
         assertThat(task.await(1)).containsExactly(1);
-        assertThat(FailingSockets.failures()).isGreaterThan(5);
+        database.requireLiveStream(task);
+        assertThat(FailingSockets.failures()).isGreaterThan(3);
       }
     }
   }

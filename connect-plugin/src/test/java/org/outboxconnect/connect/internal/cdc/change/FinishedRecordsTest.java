@@ -81,14 +81,18 @@ class FinishedRecordsTest {
   void should_have_the_bytes_that_the_smts_give(String changes) throws IOException {
     Map<String, String> settings = preset(changes);
     ChangeEvents events = new ChangeEvents(new CdcConfig(settings));
+    ChangeEvents unfinished =
+        new ChangeEvents(new CdcConfig(preset(changes + " header.converter=com.example.Own")));
     ChangeEvents.Table table = table(events);
     Chain chain = new Chain(new ConnectorModel(settings));
     int finished = 0;
 
     for (int i = 0; i < 1_000; i++) {
       Object[] row = row(changes.contains("explicit.topics"));
-      CdcEvent fromTable = events.storedRow(table, row, Position.NONE, CdcEvent.Source.TABLE);
-      CdcEvent change = events.storedRow(table, row, Position.NONE, CdcEvent.Source.HELD);
+      RowKey key = new RowKey(1, i, (String) row[0]);
+      CdcEvent fromTable = events.storedRow(table, row, key);
+      CdcEvent change = unfinished.storedRow(table, row, key);
+      assertThat(change.value()).isInstanceOf(Struct.class);
       finished += fromTable.value() instanceof Struct ? 0 : 1;
 
       assertThat(factsOf(fromTable)).as("row %d", i).isEqualTo(factsOf(change));
@@ -141,7 +145,10 @@ class FinishedRecordsTest {
     types.put("created_at", ColumnType.TIMESTAMPTZ);
     types.put("position", ColumnType.BIGINT);
     types.put("transient", ColumnType.BOOLEAN);
-    Map<String, Column> columns = new HashMap<>(Column.OF_AN_OUTBOX);
+    Map<String, Column> columns = new HashMap<>();
+    types
+        .keySet()
+        .forEach(name -> columns.put(name, new Column(!name.equals("transient"), null, -1)));
     columns.put("headers", new Column(false, "'{}'::jsonb", -1));
     return events.table("public", "outbox", types, columns);
   }
@@ -188,12 +195,14 @@ class FinishedRecordsTest {
   /** What the relay needs to validate, route and hold an event. */
   private static List<Object> factsOf(CdcEvent event) {
     return List.of(
-        event.columns(),
+        Stream.of(org.outboxconnect.records.internal.row.Column.values())
+            .map(event.row()::textIfAny)
+            .toList(),
         event.notes().toString(),
         event.destination(),
         event.format(),
         event.size,
-        event.isTransient(),
+        event.rowKey(),
         event.row().id(),
         event.aggregateId());
   }
