@@ -1,7 +1,21 @@
 -- Lets the table alone decide what the CDC relay sends. Every event gets a row, which stays until Kafka has the event, and
--- outbox_held becomes a list of rows. The connector of an earlier release stops at this version, and its events wait.
+-- outbox_held becomes a list of rows. It refuses while the connector of an earlier release runs, which would stop.
 --
 -- Run it in one transaction, in the schema of V1. Each attempt to lock an outbox pauses writers for at most 200 ms.
+
+DO $block$
+DECLARE
+  running CONSTANT text := (
+    SELECT pg_catalog.min(slot_name) FROM (SELECT DISTINCT slot_name FROM outbox_shards WHERE relay IN ('cdc', 'switching') OFFSET 0) AS used
+    WHERE NOT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended('org.outboxconnect.cdc.' || slot_name, 0)));
+BEGIN
+  IF running IS NOT NULL THEN
+    RAISE object_not_in_prerequisite_state USING CONSTRAINT = 'outbox_upgrade_obstacle',
+      MESSAGE = pg_catalog.concat('A connector of an earlier release reads slot "', running, '", and could not continue on V46. It keeps delivering on V45.'),
+      HINT = 'Replace the plugin on the Connect workers, or stop the connector. Then repeat the upgrade. Events wait in between.';
+  END IF;
+END
+$block$;
 
 SET CONSTRAINTS ALL IMMEDIATE;
 -- With a current value of the sequence, the trigger outbox_order would take the restored rows for new ones, and move them.
@@ -15,7 +29,7 @@ BEGIN
   SELECT conname, conrelid::regclass INTO refused FROM pg_catalog.pg_constraint JOIN outbox_registry ON outbox_table = conrelid
   WHERE contype = 'f' AND confdeltype = 'c' AND relay <> 'polling' LIMIT 1;
   IF FOUND THEN
-    RAISE object_not_in_prerequisite_state USING
+    RAISE object_not_in_prerequisite_state USING CONSTRAINT = 'outbox_upgrade_obstacle',
       MESSAGE = pg_catalog.concat('The foreign key ', refused.conname, ' would delete pending events of ', refused.conrelid, ', which is no longer allowed. Nothing was changed.'),
       HINT = 'Drop that foreign key, or give it ON DELETE SET NULL, and repeat the upgrade.';
   END IF;
@@ -27,7 +41,7 @@ BEGIN
   SELECT slot_name INTO refused FROM outbox_held AS held
   WHERE NOT EXISTS (SELECT FROM outbox_shards WHERE (outbox_table, slot_name) = (held.outbox_table, held.slot_name)) LIMIT 1;
   IF FOUND THEN
-    RAISE object_not_in_prerequisite_state USING
+    RAISE object_not_in_prerequisite_state USING CONSTRAINT = 'outbox_upgrade_obstacle',
       MESSAGE = pg_catalog.concat('Slot "', refused.slot_name, '" has held events, but is not the registered slot of their outbox, so it can no longer hold any. Nothing was changed.'),
       HINT = 'Let its present connector deliver them, or retry or discard them with the present outboxctl, and repeat the upgrade.';
   END IF;
@@ -204,22 +218,22 @@ BEGIN
 END
 $block$;
 
-ALTER TABLE outbox_slots ADD COLUMN rowless_until pg_lsn, ADD COLUMN had_removals boolean;
-
 -- Notes the slots that can have an event without a row, so that the connector restores it. A row that somebody else has marked
 -- before the slot passed it was still an event, and becomes pending again.
 DO $block$
 DECLARE
   used record;
+  removals_by_slot jsonb := '{}';
 BEGIN
   FOR used IN
     SELECT s.slot_name::text AS slot, served.outbox, s.restart_lsn, s.confirmed_flush_lsn, s.wal_status <> 'lost' AS is_readable
     FROM pg_catalog.pg_replication_slots AS s, outbox_served_by(s.slot_name::text) AS served WHERE s.database = pg_catalog.current_database()
   LOOP
     CONTINUE WHEN NOT used.is_readable OR outbox_cdc_may_advance(used.slot);
-    INSERT INTO outbox_slots AS known (slot_name, rowless_until, had_removals)
-    VALUES (used.slot, outbox_wal_end(), EXISTS (SELECT FROM outbox_removed WHERE outbox_table = used.outbox AND lsn >= used.restart_lsn))
-    ON CONFLICT (slot_name) DO UPDATE SET rowless_until = excluded.rowless_until, had_removals = excluded.had_removals OR known.had_removals IS TRUE;
+    INSERT INTO outbox_slots (slot_name) VALUES (used.slot) ON CONFLICT DO NOTHING;
+    removals_by_slot := removals_by_slot || pg_catalog.jsonb_build_object(
+      used.slot,
+      (removals_by_slot ->> used.slot)::boolean IS TRUE OR EXISTS (SELECT FROM outbox_removed WHERE outbox_table = used.outbox AND lsn >= used.restart_lsn));
     EXECUTE pg_catalog.format(
       $sql$SELECT outbox_reinsert($1, id, event.position, event.position) FROM outbox_removed AS removed JOIN %s AS event USING (id)
        WHERE outbox_table = $1 AND lsn > $2 AND published_at IS NOT NULL AND id NOT IN (SELECT id FROM outbox_discarded)$sql$, used.outbox)
@@ -229,6 +243,12 @@ BEGIN
   FROM outbox_baselines AS baseline
   WHERE EXISTS (SELECT FROM outbox_removed WHERE outbox_table = baseline.outbox_table AND lsn > baseline.confirmed_lsn)
     AND NOT EXISTS (SELECT FROM pg_catalog.pg_replication_slots AS s WHERE s.slot_name = baseline.slot_name AND wal_status <> 'lost');
+
+  -- An UPDATE would reach a subscriber of all tables with columns that none of its versions has together.
+  ALTER TABLE outbox_slots ADD COLUMN rowless_until pg_lsn, ADD COLUMN had_removals boolean;
+  EXECUTE pg_catalog.format(
+    'ALTER TABLE outbox_slots ALTER COLUMN rowless_until TYPE pg_lsn USING CASE WHEN %1$L::jsonb ? slot_name THEN %2$L::pg_lsn END,
+       ALTER COLUMN had_removals TYPE boolean USING (%1$L::jsonb ->> slot_name)::boolean', removals_by_slot, outbox_wal_end());
 END
 $block$;
 

@@ -1,5 +1,6 @@
 package org.outboxconnect.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -31,16 +32,16 @@ class PartialUpgradeIT {
 
   /** The starter applies the migrations while the released plugin is running. */
   @Test
-  void should_lose_nothing_if_the_database_is_upgraded_before_the_plugin() throws Exception {
+  void should_keep_delivering_if_the_database_is_upgraded_before_the_plugin() throws Exception {
     runRelease(Release.LATEST);
     migrateUnderLoad(NEEDS_THIS_PLUGIN);
-    pipeline.upgrade();
-    awaitPolledEvents();
-    pipeline.databases.runHousekeeping();
-    pipeline.relays.restartOneOfEachKind();
-    awaitPolledEvents();
+    assertThatThrownBy(pipeline.databases::applyNextOutboxMigration)
+        .hasMessageContaining("A connector of an earlier release");
+    pipeline.awaitFlow();
 
-    pipeline.relays.restartOn(Worker.current(), pipeline.relays.shutDown());
+    StoredConnectors connectors = pipeline.relays.shutDown();
+    pipeline.upgrade();
+    pipeline.relays.restartOn(Worker.current(), connectors);
 
     assertAllDeliveredInOrder();
   }

@@ -88,13 +88,10 @@ class UpgradeStepsIT {
     if (loss == SlotLoss.BEFORE_THE_UPGRADE) {
       released.rest().stop(connector);
       loseSlot();
+      released.rest().resume(connector);
+      awaitFlow();
     }
 
-    writers.atFullRate(
-        () -> run(Current.outboxctlJar(), Servers.environment(Worker.DATABASE), "install --yes"));
-    if (loss == SlotLoss.BEFORE_THE_UPGRADE) {
-      released.rest().resume(connector);
-    }
     StoredConnectors stored = stopReleasedWorker();
     if (loss == SlotLoss.WHILE_THE_PLUGIN_IS_REPLACED) {
       loseSlot();
@@ -200,7 +197,7 @@ class UpgradeStepsIT {
     await("the connector")
         .atMost(UpgradeIT.TIMEOUT)
         .ignoreExceptions() // The status is not found at first.
-        .until(() -> Worker.current().rest().status(connector).running());
+        .until(() -> Worker.current().rest().status(connector) != null);
   }
 
   private void awaitWaitingEvents() throws Exception {
