@@ -350,6 +350,9 @@ BEGIN
   EXECUTE format('GRANT SELECT, UPDATE (published_at) ON %s TO outbox_poller%2$s', outbox, suffix);
   EXECUTE format('GRANT SELECT (aggregate_type, created_at, published_at, position) ON %s TO outbox_monitor%2$s', outbox, suffix);
   EXECUTE format('GRANT SELECT (id, created_at, published_at, position), UPDATE (published_at), DELETE ON %s TO outbox_housekeeper%2$s', outbox, suffix);
+  IF EXISTS (SELECT FROM pg_attribute WHERE attrelid = outbox AND attname = 'transient') THEN
+    EXECUTE format('GRANT SELECT (transient) ON %s TO outbox_housekeeper%2$s', outbox, suffix);
+  END IF;
   EXECUTE format('GRANT SELECT ON SEQUENCE %s TO outbox_poller%2$s, outbox_housekeeper%2$s', pg_get_serial_sequence(outbox::text, 'position'), suffix);
   IF parked IS NOT NULL THEN
     EXECUTE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO outbox_poller%2$s', parked, suffix);

@@ -786,7 +786,7 @@ EXECUTE pg_catalog.replace($source$
 -- 1. It skips the checks if an update only "marks" the row as published. To mark a row, the relays
 --    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
 --    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
---    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that
+--    prove nothing: a writer could insert a row with such a time, and a second slot would send it unchecked. An update that
 --    resets published_at to NULL is checked as usual.
 -- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder. A missing
 --    placeholder normally means that the owner has switched the rule off, so the function ignores the violation. In two
@@ -806,7 +806,7 @@ DECLARE
   broken name;
   relation text[];
 BEGIN
-  -- CDC sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
+  -- A second slot sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
   IF published_at > now() THEN
     IF current_setting('outbox.marking', true) = 'on' AND has_column_privilege(outbox, 'published_at', 'UPDATE') THEN
       RETURN true;
@@ -1047,7 +1047,7 @@ EXECUTE pg_catalog.replace($source$
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and note removed rows.
+-- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and keep pending rows.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -5505,8 +5505,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns a text that changes whenever events may have been added to the table outbox_held. This text is called the
 -- "basis". An added event can lie before a bookmark, so a bookmark is ignored once its basis has changed.
 --
--- The basis consists of the table's file node, which changes when the table is truncated or rewritten, and the sum of the
--- last places that the slots have given out. An event that only gets another state keeps its commit time, and so cannot
+-- The basis consists of the table's file node, which changes when the table is truncated or rewritten, and the number of
+-- events that were ever held. An event that only gets another state keeps its commit time, and so cannot
 -- move before a bookmark.
 CREATE FUNCTION outbox_held_basis() RETURNS text
 LANGUAGE sql STABLE
@@ -6077,7 +6077,7 @@ COMMENT ON FUNCTION outbox_use_slots(regclass) IS 'Private: part of admin/3_slot
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the current end of the WAL. Callers such as outbox_cdc_hold store this LSN as a boundary. Everything that
+-- Returns the current end of the WAL. Callers use this LSN as a boundary. Everything that
 -- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
 -- On Aurora, pg_current_wal_insert_lsn() raises an error while logical decoding is off. The function then returns the LSN
@@ -6110,7 +6110,7 @@ COMMENT ON FUNCTION outbox_wal_end() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the aggregates that have events in outbox_held for a slot. That table stores "held" events, which the CDC relay
+-- Lists the aggregates that have events in outbox_held for a slot. That table lists "held" events, which the CDC relay
 -- cannot send yet. An aggregate is identified by the hash of its type and ID. One call returns one page, which has up to
 -- max_rows hashes in ascending order, starting at least_hash. The CDC relay reads all pages to learn which aggregates' new
 -- events have to wait behind held events.
@@ -6159,7 +6159,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Reports whether an operator has acted on a held event of the slot since the CDC relay last called this function. A held
--- event is one that the relay cannot send yet, and has stored in outbox_held. The actions that count are a retry, a
+-- event is one that the relay cannot send yet, and has listed in outbox_held. The actions that count are a retry, a
 -- discard, and a correction with outbox_correct_pending.
 --
 -- Each such action of an operator increments the counter outbox_held_slots.operator_changes, and "known" is the value that
@@ -6463,7 +6463,7 @@ EXECUTE pg_catalog.replace($source$
 -- outbox_pending_events, and calls this function once for each batch. All calls share one transaction, and is_last is true
 -- in the last call.
 --
--- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
+-- The arrays have one element for each event. event_ids identifies the events, and lsns is ignored. The arrays whose names start with
 -- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
 -- NULL element leaves that column of the event unchanged.
 --
@@ -6500,35 +6500,40 @@ COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
--- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
+-- Discards a batch of pending events, whether or not they are held or parked. outboxctl passes all batches in one transaction,
+-- and is_last is true for the last one. "lsns" is ignored. It stays, because outboxctl of other releases passes it.
 --
--- It settles the rows of held events, and marks the others, which have -1 as their LSN. It records in outbox_discarded the IDs
--- of the rows that stay, because "outboxctl replay" omits those events unless the operator names them. After the last batch,
--- outbox_resume_repaired makes the relays notice the changes.
+-- The function deletes transient rows, and marks the others. It records the IDs in outbox_discarded, because "outboxctl replay"
+-- omits those events unless the operator names them. A held transient event needs no such entry.
 CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
+DECLARE
+  deleted uuid[];
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
 
   PERFORM outbox_home.outbox_settle_listed(outbox, array_agg(row_position), array_agg(event_id))
   FROM outbox_home.outbox_held WHERE event_id = ANY (event_ids) AND (outbox_table = outbox) IS TRUE;
-  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
-  USING ARRAY(SELECT id FROM unnest(event_ids, lsns) AS given (id, lsn) WHERE lsn = -1);
+  PERFORM set_config('outbox.marking', 'on', true);
   EXECUTE format(
-    'INSERT INTO %s SELECT $2, id FROM %s WHERE id = ANY ($1) AND published_at >= now() ON CONFLICT DO NOTHING',
+    'WITH gone AS (DELETE FROM %s WHERE id = ANY ($1) AND num_nulls(published_at) = 1 AND transient RETURNING id) SELECT ARRAY(TABLE gone)', outbox)
+  INTO deleted USING event_ids;
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox) USING event_ids;
+  PERFORM set_config('outbox.marking', '', true);
+  EXECUTE format(
+    'INSERT INTO %s SELECT $2, id FROM %s WHERE id = ANY ($1) AND published_at >= now() UNION SELECT $2, unnest($3) ON CONFLICT DO NOTHING',
     $name$outbox_home.outbox_discarded$name$, outbox)
-  USING event_ids, outbox;
+  USING event_ids, outbox, deleted;
   PERFORM outbox_home.outbox_resume_repaired(outbox) WHERE is_last;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) IS
-  'Private: outbox_discard for a batch of outbox_pending_events.';
+  'Private: discards a batch of pending events.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6590,7 +6595,7 @@ EXECUTE pg_catalog.replace($source$
 -- The first part is the events that the CDC relay holds. Their LSN is returned as 0.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
--- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
+-- row whose published_at is NULL does not always belong in this part, because the CDC relay's backlog is left out.
 -- The function therefore lists such a row only in these cases:
 -- - The row is parked, which means that the polling relay has failed to send it and has stopped retrying.
 -- - The table outbox_registry says that the outbox's relay is "polling".
@@ -6636,7 +6641,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
--- call it. outbox_held is the table in which the CDC relay stores ("holds") the events that it cannot send yet. The
+-- call it. outbox_held is the table in which the CDC relay lists ("holds") the events that it cannot send yet. The
 -- function applies to two kinds of held event:
 --
 -- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
@@ -6695,7 +6700,7 @@ EXECUTE pg_catalog.replace($source$
 --    event whose batch has already run. The function therefore locks <outbox>_parked, and then deletes the entries for all
 --    batches.
 --
--- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
+-- Step 2 has to find the changed rows of all batches. Such a row is gone, or its xmin is the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
 -- changed after a savepoint gets the ID of a subtransaction as its xmin.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass) RETURNS void
@@ -6712,7 +6717,8 @@ BEGIN
     -- This includes the events that the relay has parked since this transaction changed them.
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
     EXECUTE format(
-      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+      'DELETE FROM %s AS parked WHERE coalesce((SELECT bool_or(xmin = pg_current_xact_id()::xid) FROM %s WHERE id = parked.event_id), true)',
+      parked, outbox);
   END IF;
 END
 $function$;
@@ -8746,13 +8752,14 @@ EXECUTE pg_catalog.replace($source$
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses.
--- 2. It marks the events' rows as published. For held events, outbox_resolve_held does that, and deletes a transient row.
+-- 2. It marks the events' rows as published, and deletes the transient ones. For held events, outbox_resolve_held does that.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
 --
 -- The caller may lack the privilege for steps 3 and 4, because previously released versions of admin/1_roles.sql grant
--- nothing on outbox_discarded. The function then skips both steps, and raises a warning.
+-- nothing on outbox_discarded. The function then skips both steps, and raises a warning. For the same reason, a polled
+-- transient row can stay until the cleanup.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -8776,6 +8783,9 @@ BEGIN
        SELECT ARRAY(TABLE discarded)', parked)
     INTO STRICT discarded USING event_ids;
     EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+    IF has_column_privilege(outbox, 'transient', 'SELECT') THEN
+      EXECUTE format('DELETE FROM %s WHERE id = ANY ($1) AND transient AND published_at >= now()', outbox) USING discarded;
+    END IF;
   END IF;
   IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
     discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
@@ -9010,7 +9020,7 @@ EXECUTE pg_catalog.replace($source$
 -- it, directly or through outboxctl parked retry.
 --
 -- It works for both kinds of relay. The polling relay tracks its parked events in the table <outbox>_parked, and the CDC
--- relay stores them in outbox_held.
+-- relay lists them in outbox_held.
 CREATE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9816,7 +9826,7 @@ EXECUTE pg_catalog.replace($source$
 -- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
 -- nothing to do.
 --
--- The CDC relay would not notice such a row, so the function inserts a copy of it, and marks the row again.
+-- The CDC relay has passed the position of such a row, so the function inserts a copy of it, and marks the row again.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10165,7 +10175,7 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the oldest of an outbox's events in outbox_held that have the state "of_state". It returns no row if there is no
 -- such event. The view outbox_status uses the result to report how long events have waited, and why.
 --
--- outbox_held stores events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
+-- outbox_held lists events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
 -- cannot send it.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)

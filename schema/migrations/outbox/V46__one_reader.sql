@@ -311,13 +311,90 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Checks a row of an outbox against the eight standard rules for events, such as the limit on the payload's size. It
+-- returns true, or raises the error that the separate check constraint of the violated rule would raise. One function is
+-- faster than eight constraints, because PostgreSQL prepares a constraint again for each statement, but keeps the plans of
+-- a function.
+--
+-- An outbox starts with one check constraint for each rule. outbox_merge_constraints then merges these constraints: it adds
+-- the constraint merged_event_rules, which calls this function and passes the row's tableoid as "outbox". The merge also
+-- turns each of the eight constraints into a placeholder, CHECK (true), with the same name. The table's owner can still
+-- switch a rule off, by dropping or replacing its placeholder.
+--
+-- The function takes these steps:
+-- 1. It skips the checks if an update only "marks" the row as published. To mark a row, the relays
+--    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
+--    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
+--    prove nothing: a writer could insert a row with such a time, and a second slot would send it unchecked. An update that
+--    resets published_at to NULL is checked as usual.
+-- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder. A missing
+--    placeholder normally means that the owner has switched the rule off, so the function ignores the violation. In two
+--    cases, however, the rule applies even though its placeholder is not found. In the first case, the table has a
+--    placeholder that has been renamed, and that may belong to this rule. In the second case, the transaction's snapshot is
+--    from before the merge, and so shows no placeholders at all.
+-- 3. It raises the error for the violated rule, unless "outbox" is 0. The row's tableoid is 0 when the worker of a logical
+--    replication subscription writes the row. Such a row is accepted, because the publishing database has checked it.
+CREATE OR REPLACE FUNCTION outbox_check_event(
+  outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
+RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  results boolean[];
+  broken name;
+  relation text[];
+BEGIN
+  -- A second slot sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
+  IF published_at > now() THEN
+    IF current_setting('outbox.marking', true) = 'on' AND has_column_privilege(outbox, 'published_at', 'UPDATE') THEN
+      RETURN true;
+    END IF;
+  END IF;
+
+  results := ARRAY[
+    aggregate_id COLLATE "C" ~ '[^[:space:]]',
+    aggregate_type COLLATE "C" !~ $regex$[^a-zA-Z0-9._-]|^\.{0,2}$$regex$,
+    length(aggregate_type) <= 242,
+    event_type COLLATE "C" ~ '[^[:space:]]',
+    NOT headers @? '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
+    jsonb_typeof(headers) = 'object',
+    octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536,
+    octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END];
+
+  IF false = ANY (results) THEN
+    -- A rule ends when the owner drops or replaces its constraint. Nothing proves that once one was renamed,
+    -- or in a snapshot from before the merge.
+    SELECT min(name) INTO broken
+    FROM CAST('{outbox_aggregate_id_not_blank, outbox_aggregate_type_topic_characters,
+      outbox_aggregate_type_topic_length, outbox_event_type_not_blank, outbox_headers_not_reserved, outbox_headers_object,
+      outbox_key_and_headers_size, outbox_payload_size}' AS name[]) AS names, unnest(results, names) AS rule (is_met, name)
+    WHERE NOT is_met AND (
+      EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND contype = 'c' AND conkey IS NULL AND (conname = name OR conname <> ALL (names)))
+      OR NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox AND conname = 'merged_event_rules'));
+    -- A subscription's worker gives no table, and its publisher has checked the row.
+    IF broken IS NOT NULL AND outbox <> 0 THEN
+      relation := (pg_identify_object_as_address('pg_class'::regclass, outbox, 0)).object_names;
+      RAISE check_violation USING SCHEMA = relation[1], TABLE = relation[2], CONSTRAINT = broken,
+        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation[2], broken);
+    END IF;
+  END IF;
+  RETURN true;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_event(oid, text, text, text, jsonb, jsonb, timestamp with time zone) IS
+  'Private: checks each rule whose constraint on the table is CHECK (true).';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
 -- function. The steps are:
 --
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and note removed rows.
+-- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and keep pending rows.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
@@ -486,8 +563,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns a text that changes whenever events may have been added to the table outbox_held. This text is called the
 -- "basis". An added event can lie before a bookmark, so a bookmark is ignored once its basis has changed.
 --
--- The basis consists of the table's file node, which changes when the table is truncated or rewritten, and the sum of the
--- last places that the slots have given out. An event that only gets another state keeps its commit time, and so cannot
+-- The basis consists of the table's file node, which changes when the table is truncated or rewritten, and the number of
+-- events that were ever held. An event that only gets another state keeps its commit time, and so cannot
 -- move before a bookmark.
 CREATE OR REPLACE FUNCTION outbox_held_basis() RETURNS text
 LANGUAGE sql STABLE
@@ -941,7 +1018,7 @@ EXECUTE pg_catalog.replace($source$
 -- outbox_pending_events, and calls this function once for each batch. All calls share one transaction, and is_last is true
 -- in the last call.
 --
--- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
+-- The arrays have one element for each event. event_ids identifies the events, and lsns is ignored. The arrays whose names start with
 -- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
 -- NULL element leaves that column of the event unchanged.
 --
@@ -978,35 +1055,40 @@ COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
--- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
+-- Discards a batch of pending events, whether or not they are held or parked. outboxctl passes all batches in one transaction,
+-- and is_last is true for the last one. "lsns" is ignored. It stays, because outboxctl of other releases passes it.
 --
--- It settles the rows of held events, and marks the others, which have -1 as their LSN. It records in outbox_discarded the IDs
--- of the rows that stay, because "outboxctl replay" omits those events unless the operator names them. After the last batch,
--- outbox_resume_repaired makes the relays notice the changes.
+-- The function deletes transient rows, and marks the others. It records the IDs in outbox_discarded, because "outboxctl replay"
+-- omits those events unless the operator names them. A held transient event needs no such entry.
 CREATE OR REPLACE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
+DECLARE
+  deleted uuid[];
 BEGIN
   PERFORM outbox_home.outbox_need_owned(outbox);
 
   PERFORM outbox_home.outbox_settle_listed(outbox, array_agg(row_position), array_agg(event_id))
   FROM outbox_home.outbox_held WHERE event_id = ANY (event_ids) AND (outbox_table = outbox) IS TRUE;
-  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
-  USING ARRAY(SELECT id FROM unnest(event_ids, lsns) AS given (id, lsn) WHERE lsn = -1);
+  PERFORM set_config('outbox.marking', 'on', true);
   EXECUTE format(
-    'INSERT INTO %s SELECT $2, id FROM %s WHERE id = ANY ($1) AND published_at >= now() ON CONFLICT DO NOTHING',
+    'WITH gone AS (DELETE FROM %s WHERE id = ANY ($1) AND num_nulls(published_at) = 1 AND transient RETURNING id) SELECT ARRAY(TABLE gone)', outbox)
+  INTO deleted USING event_ids;
+  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox) USING event_ids;
+  PERFORM set_config('outbox.marking', '', true);
+  EXECUTE format(
+    'INSERT INTO %s SELECT $2, id FROM %s WHERE id = ANY ($1) AND published_at >= now() UNION SELECT $2, unnest($3) ON CONFLICT DO NOTHING',
     $name$outbox_home.outbox_discarded$name$, outbox)
-  USING event_ids, outbox;
+  USING event_ids, outbox, deleted;
   PERFORM outbox_home.outbox_resume_repaired(outbox) WHERE is_last;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) IS
-  'Private: outbox_discard for a batch of outbox_pending_events.';
+  'Private: discards a batch of pending events.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1016,7 +1098,7 @@ EXECUTE pg_catalog.replace($source$
 -- The first part is the events that the CDC relay holds. Their LSN is returned as 0.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
--- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
+-- row whose published_at is NULL does not always belong in this part, because the CDC relay's backlog is left out.
 -- The function therefore lists such a row only in these cases:
 -- - The row is parked, which means that the polling relay has failed to send it and has stopped retrying.
 -- - The table outbox_registry says that the outbox's relay is "polling".
@@ -1062,7 +1144,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
--- call it. outbox_held is the table in which the CDC relay stores ("holds") the events that it cannot send yet. The
+-- call it. outbox_held is the table in which the CDC relay lists ("holds") the events that it cannot send yet. The
 -- function applies to two kinds of held event:
 --
 -- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
@@ -1106,6 +1188,46 @@ $function$;
 
 COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
   'Private: part of outbox_release and outbox_discard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Makes the relays pick up the events that an operator has corrected or discarded. outboxctl passes such events in batches
+-- to outbox_correct_pending or outbox_discard_pending, and both call this function after the last batch, because it takes
+-- locks that block the relays.
+--
+-- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
+--    number, it rereads outbox_held, the table of the events that it could not send yet.
+-- 2. The polling relay "parks" an event that it cannot send, by listing the event in the table <outbox>_parked. The
+--    function deletes the entries of the corrected and discarded events, so that those events are not parked any more. This
+--    cannot be done batch by batch. Until this transaction commits, the relay sees the events unchanged, so it may park an
+--    event whose batch has already run. The function therefore locks <outbox>_parked, and then deletes the entries for all
+--    batches.
+--
+-- Step 2 has to find the changed rows of all batches. Such a row is gone, or its xmin is the ID of the current
+-- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
+-- changed after a savepoint gets the ID of a subtransaction as its xmin.
+CREATE OR REPLACE FUNCTION outbox_resume_repaired(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+
+  IF parked IS NOT NULL THEN
+    -- This includes the events that the relay has parked since this transaction changed them.
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
+    EXECUTE format(
+      'DELETE FROM %s AS parked WHERE coalesce((SELECT bool_or(xmin = pg_current_xact_id()::xid) FROM %s WHERE id = parked.event_id), true)',
+      parked, outbox);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resume_repaired(regclass) IS
+  'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -2086,6 +2208,90 @@ AS $function$
 $function$;
 
 COMMENT ON FUNCTION outbox_waiting_condition(regclass) IS 'Private: an SQL condition for the rows that the CDC relay still has to send.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Discards parked events, so that the relay does not publish them and continues with the later events of their aggregates.
+-- A parked event is one that the relay cannot send, and that waits for an operator. The function returns the number of
+-- discarded events. Operators call it, directly or through outboxctl parked discard.
+--
+-- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
+-- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
+--
+-- A discarded event that has a row in the outbox could still be sent by a replay, which is an operator's request to send
+-- stored events again. The table outbox_discarded prevents this. A replay omits the events in that table, unless the
+-- operator names them by ID.
+--
+-- The function takes these steps:
+--
+-- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
+--    relay uses.
+-- 2. It marks the events' rows as published, and deletes the transient ones. For held events, outbox_resolve_held does that.
+-- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
+--    outbox.
+-- 4. It records the IDs of the discarded events in outbox_discarded.
+--
+-- The caller may lack the privilege for steps 3 and 4, because previously released versions of admin/1_roles.sql grant
+-- nothing on outbox_discarded. The function then skips both steps, and raises a warning. For the same reason, a polled
+-- transient row can stay until the cleanup.
+CREATE OR REPLACE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
+RETURNS integer
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_discard'::text, outbox);
+  discarded uuid[] := '{}';
+  unknown text;
+BEGIN
+  IF event_ids IS NULL THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_discard: expected the ids of parked events, found NULL.',
+      HINT = format('Pass the ID of each event to discard. They are listed in %s, and by outboxctl parked list.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  IF parked IS NOT NULL THEN
+    EXECUTE format(
+      'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
+       SELECT ARRAY(TABLE discarded)', parked)
+    INTO STRICT discarded USING event_ids;
+    EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+    IF has_column_privilege(outbox, 'transient', 'SELECT') THEN
+      EXECUTE format('DELETE FROM %s WHERE id = ANY ($1) AND transient AND published_at >= now()', outbox) USING discarded;
+    END IF;
+  END IF;
+  IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
+    discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
+  END IF;
+  SELECT coalesce(given.id::text, 'NULL') INTO unknown
+  FROM unnest(event_ids) AS given (id) WHERE (given.id = ANY (discarded)) IS NOT TRUE LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_discard: expected the ids of parked events, found %s, which is not parked.', unknown),
+      HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
+  END IF;
+
+  -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
+  IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
+    -- Cleanup has deleted these events since.
+    EXECUTE format(
+      'DELETE FROM %s AS old WHERE outbox_table = $1 AND NOT EXISTS (SELECT FROM %s WHERE id = old.id)',
+      $name$outbox_home.outbox_discarded$name$, outbox)
+    USING outbox;
+    INSERT INTO outbox_home.outbox_discarded SELECT outbox, unnest(discarded) ON CONFLICT DO NOTHING;
+  ELSE
+    RAISE WARNING USING
+      MESSAGE = format('outbox_discard: %I may not record discarded events, so a replay can send these.', current_user),
+      HINT = 'Run outboxctl install, or the current admin/1_roles.sql.';
+  END IF;
+  RETURN cardinality(discarded);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
+  'Gives up parked events, so that later events of their aggregates follow. A retained row is marked as published, and a replay sends it only by its ID; a transient event is gone. Returns their number. It changes nothing if one of them neither is parked nor waits for its topic.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

@@ -1,4 +1,4 @@
--- Returns the current end of the WAL. Callers such as outbox_cdc_hold store this LSN as a boundary. Everything that
+-- Returns the current end of the WAL. Callers use this LSN as a boundary. Everything that
 -- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
 -- On Aurora, pg_current_wal_insert_lsn() raises an error while logical decoding is off. The function then returns the LSN

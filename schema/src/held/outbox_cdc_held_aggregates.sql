@@ -1,4 +1,4 @@
--- Lists the aggregates that have events in outbox_held for a slot. That table stores "held" events, which the CDC relay
+-- Lists the aggregates that have events in outbox_held for a slot. That table lists "held" events, which the CDC relay
 -- cannot send yet. An aggregate is identified by the hash of its type and ID. One call returns one page, which has up to
 -- max_rows hashes in ascending order, starting at least_hash. The CDC relay reads all pages to learn which aggregates' new
 -- events have to wait behind held events.

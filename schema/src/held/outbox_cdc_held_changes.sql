@@ -1,5 +1,5 @@
 -- Reports whether an operator has acted on a held event of the slot since the CDC relay last called this function. A held
--- event is one that the relay cannot send yet, and has stored in outbox_held. The actions that count are a retry, a
+-- event is one that the relay cannot send yet, and has listed in outbox_held. The actions that count are a retry, a
 -- discard, and a correction with outbox_correct_pending.
 --
 -- Each such action of an operator increments the counter outbox_held_slots.operator_changes, and "known" is the value that

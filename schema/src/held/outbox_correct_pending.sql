@@ -2,7 +2,7 @@
 -- outbox_pending_events, and calls this function once for each batch. All calls share one transaction, and is_last is true
 -- in the last call.
 --
--- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
+-- The arrays have one element for each event. event_ids identifies the events, and lsns is ignored. The arrays whose names start with
 -- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
 -- NULL element leaves that column of the event unchanged.
 --

@@ -4,7 +4,7 @@
 -- The first part is the events that the CDC relay holds. Their LSN is returned as 0.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
--- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
+-- row whose published_at is NULL does not always belong in this part, because the CDC relay's backlog is left out.
 -- The function therefore lists such a row only in these cases:
 -- - The row is parked, which means that the polling relay has failed to send it and has stopped retrying.
 -- - The table outbox_registry says that the outbox's relay is "polling".

@@ -1,5 +1,5 @@
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
--- call it. outbox_held is the table in which the CDC relay stores ("holds") the events that it cannot send yet. The
+-- call it. outbox_held is the table in which the CDC relay lists ("holds") the events that it cannot send yet. The
 -- function applies to two kinds of held event:
 --
 -- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.

@@ -10,7 +10,7 @@
 --    event whose batch has already run. The function therefore locks <outbox>_parked, and then deletes the entries for all
 --    batches.
 --
--- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
+-- Step 2 has to find the changed rows of all batches. Such a row is gone, or its xmin is the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
 -- changed after a savepoint gets the ID of a subtransaction as its xmin.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass) RETURNS void
@@ -27,7 +27,8 @@ BEGIN
     -- This includes the events that the relay has parked since this transaction changed them.
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
     EXECUTE format(
-      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+      'DELETE FROM %s AS parked WHERE coalesce((SELECT bool_or(xmin = pg_current_xact_id()::xid) FROM %s WHERE id = parked.event_id), true)',
+      parked, outbox);
   END IF;
 END
 $function$;

@@ -13,13 +13,14 @@
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses.
--- 2. It marks the events' rows as published. For held events, outbox_resolve_held does that, and deletes a transient row.
+-- 2. It marks the events' rows as published, and deletes the transient ones. For held events, outbox_resolve_held does that.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
 --
 -- The caller may lack the privilege for steps 3 and 4, because previously released versions of admin/1_roles.sql grant
--- nothing on outbox_discarded. The function then skips both steps, and raises a warning.
+-- nothing on outbox_discarded. The function then skips both steps, and raises a warning. For the same reason, a polled
+-- transient row can stay until the cleanup.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -43,6 +44,9 @@ BEGIN
        SELECT ARRAY(TABLE discarded)', parked)
     INTO STRICT discarded USING event_ids;
     EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
+    IF has_column_privilege(outbox, 'transient', 'SELECT') THEN
+      EXECUTE format('DELETE FROM %s WHERE id = ANY ($1) AND transient AND published_at >= now()', outbox) USING discarded;
+    END IF;
   END IF;
   IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
     discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);

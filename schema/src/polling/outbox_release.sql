@@ -3,7 +3,7 @@
 -- it, directly or through outboxctl parked retry.
 --
 -- It works for both kinds of relay. The polling relay tracks its parked events in the table <outbox>_parked, and the CDC
--- relay stores them in outbox_held.
+-- relay lists them in outbox_held.
 CREATE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -3,7 +3,7 @@
 -- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
 -- nothing to do.
 --
--- The CDC relay would not notice such a row, so the function inserts a copy of it, and marks the row again.
+-- The CDC relay has passed the position of such a row, so the function inserts a copy of it, and marks the row again.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,7 @@
 -- Returns the oldest of an outbox's events in outbox_held that have the state "of_state". It returns no row if there is no
 -- such event. The view outbox_status uses the result to report how long events have waited, and why.
 --
--- outbox_held stores events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
+-- outbox_held lists events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
 -- cannot send it.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)

@@ -12,7 +12,7 @@
 -- 1. It skips the checks if an update only "marks" the row as published. To mark a row, the relays
 --    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
 --    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
---    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that
+--    prove nothing: a writer could insert a row with such a time, and a second slot would send it unchecked. An update that
 --    resets published_at to NULL is checked as usual.
 -- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder. A missing
 --    placeholder normally means that the owner has switched the rule off, so the function ignores the violation. In two
@@ -32,7 +32,7 @@ DECLARE
   broken name;
   relation text[];
 BEGIN
-  -- CDC sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
+  -- A second slot sends every inserted row, so the time alone does not prove a mark. A row is checked again when it is unmarked.
   IF published_at > now() THEN
     IF current_setting('outbox.marking', true) = 'on' AND has_column_privilege(outbox, 'published_at', 'UPDATE') THEN
       RETURN true;

@@ -4,7 +4,7 @@
 -- 1. Relax the table's constraints, so that they allow binary payloads, and add the columns that an older table lacks.
 -- 2. Generate <table>_write and <table>_append. Each has a row form, which writes one event, and an array form, which
 --    writes several. Also generate <table>_names.
--- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and note removed rows.
+-- 3. Create the triggers that publish a row again when its published_at is set to NULL, keep the order, and keep pending rows.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
 --    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.

@@ -143,7 +143,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
   /**
    * Passes the ID of each event that the CDC connector has <i>parked</i>, because it could not send
-   * it. The connector stores such events in the table {@code outbox_held}.
+   * it. The connector lists such events in the table {@code outbox_held}.
    */
   void readParked(Consumer<UUID> sink) throws SQLException {
     if (database.holds("SELECT pg_relation_size('outbox_held') > 0")) {

@@ -32,7 +32,7 @@ import org.outboxconnect.operations.internal.server.Readers;
 final class Deployment {
 
   private static final String CLASS = "connector.class";
-  private static final String CDC_SOURCE = "org.outboxconnect.connect.OutboxCdcSource";
+  static final String CDC_SOURCE = "org.outboxconnect.connect.OutboxCdcSource";
 
   /** The connectors with the settings that they will have once the plan is applied. */
   final List<Rendered> connectors = new ArrayList<>();
@@ -136,6 +136,9 @@ final class Deployment {
       requireOnlyOneTableConnectors();
     } else if (move == null && target.relay() == Relay.CDC) {
       requireNoOneTableConnector();
+    }
+    if (!options.isOneTable && target.relay() == Relay.CDC) {
+      ReaderCheck.refuse(ReaderCheck.outdatedPlugin(context).stream().toList());
     }
     requireNameIsHonored();
     if (move != null) {

@@ -106,22 +106,12 @@ public final class LeftoverSlot {
       if (mayRead && isMigratedAgain(database, home, slot)) {
         continue;
       }
-      // Until a connector has started, only its baseline shows that a slot was made for an outbox.
-      if (!mayRead
-          || lists(database, home, "outbox_slots", slot)
-          || lists(database, home, "outbox_baselines", slot)) {
+      String listed = "SELECT true FROM %s.outbox_slots WHERE slot_name = ?";
+      if (!mayRead || database.holds(listed.formatted(Sql.identifier(home)), slot)) {
         return true;
       }
     }
     return false;
-  }
-
-  /** Whether a table has a row for the slot. A schema before V37 has no baselines. */
-  private static boolean lists(PostgresDatabase database, String home, String table, String slot)
-      throws SQLException {
-    String name = Sql.identifier(home) + "." + table;
-    return database.mayRead(home, table)
-        && database.holds("SELECT true FROM %s WHERE slot_name = ?".formatted(name), slot);
   }
 
   /**

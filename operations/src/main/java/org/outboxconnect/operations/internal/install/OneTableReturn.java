@@ -48,8 +48,7 @@ final class OneTableReturn {
           FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid, %2$s::regclass::oid])
           WHERE table_oid IS NOT NULL
           UNION ALL SELECT id::text, true FROM %1$s AS event WHERE published_at IS NULL
-            AND NOT EXISTS (SELECT FROM outbox_unsettled AS sent WHERE (sent.outbox_table, sent.id) = (%2$s::regclass, event.id)
-              AND sent.position IN (event.position, (to_jsonb(event) ->> 'first_position')::bigint))
+            AND NOT EXISTS (SELECT FROM outbox_unsettled AS sent WHERE (sent.outbox_table, sent.position, sent.id) = (%2$s::regclass, event.position, event.id))
         ) AS found (id, is_in_outbox) GROUP BY id HAVING bool_and(is_in_outbox)) AS events
       """;
 
@@ -60,11 +59,11 @@ final class OneTableReturn {
   private static final String RELEASE_SLOT =
       """
       SELECT outbox_end_adoption(%1$s::regclass, mark => NULL::text);
+      SET LOCAL outbox.marking = on;
       DELETE FROM %2$s WHERE published_at IS NULL AND transient;
       UPDATE %2$s SET published_at = now() WHERE published_at IS NULL;
       ALTER PUBLICATION %4$s DROP TABLE %2$s, outbox_heartbeat;
       SELECT outbox_set_relay('unknown'::text, %3$s::regclass);
-      DELETE FROM outbox_baselines WHERE outbox_table = %3$s::regclass;
       DELETE FROM outbox_unsettled WHERE outbox_table = %3$s::regclass;
       DELETE FROM outbox_slots WHERE slot_name = %5$s;
       """;

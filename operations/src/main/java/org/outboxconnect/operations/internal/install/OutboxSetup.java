@@ -71,7 +71,7 @@ final class OutboxSetup {
     }
     adoption.requireOwnOutbox(current);
     this.target = Target.choose(plan.context(), options, current, adoption);
-    upgrade.plan(options, isScript);
+    upgrade.plan(options, isScript, adoption.isRequested());
   }
 
   /**

@@ -52,8 +52,7 @@ final class Proof {
    * Counts the slots whose relay has delivered everything up to a given moment. The parameters give
    * that moment both as an LSN and as a time. A slot counts if it has confirmed the LSN. It also
    * counts if Kafka has acknowledged a heartbeat of that slot that was written after the time. The
-   * heartbeat shows delivery sooner, because a slot advances only when the Connect worker flushes
-   * its offsets.
+   * heartbeat also shows delivery while the slot is stalled.
    */
   private static final String SLOTS_PASSED =
       """
@@ -229,7 +228,10 @@ final class Proof {
     try {
       awaitEvent(topic, id, () -> wasSkipped(id), hasPassedRow(id));
     } finally {
-      database.executeScript("DELETE FROM %s WHERE id = '%s'".formatted(table, id));
+      // The row can still be pending, and outbox_keep would then refuse the delete.
+      database.executeScript(
+          "SELECT set_config('outbox.marking', 'on', true); DELETE FROM %s WHERE id = '%s'"
+              .formatted(table, id));
     }
     if (wasSkipped(id)) {
       // The relay has skipped the test event, because it may not write to the topic. It has

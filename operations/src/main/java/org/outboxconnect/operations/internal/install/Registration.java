@@ -104,9 +104,11 @@ public final class Registration {
     // leave the registry partly filled. A later run would not add the remaining outboxes, because
     // this method repairs only an empty registry.
     StringBuilder sql = new StringBuilder();
-    if (database.hasOur("outbox_baselines")) {
-      // The positions in these tables may have been reset together with the registry.
-      sql.append("DELETE FROM outbox_baselines; DELETE FROM outbox_unsettled;\n");
+    // The positions in these tables may have been reset together with the registry.
+    for (String table : List.of("outbox_baselines", "outbox_unsettled")) {
+      if (database.hasOur(table)) {
+        sql.append("DELETE FROM %s;\n".formatted(table));
+      }
     }
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');

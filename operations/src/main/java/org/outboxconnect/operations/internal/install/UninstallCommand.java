@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.install;
 
-import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.contract.internal.SuggestedCommand.outboxctl;
 
 import java.sql.SQLException;
@@ -44,6 +43,8 @@ public final class UninstallCommand extends Subcommand {
 
   private static final String SHARED =
       "SELECT schemaname FROM pg_publication_tables WHERE pubname = ? AND tablename = 'outbox_heartbeat' AND schemaname <> current_schema()";
+  private static final String UNCONVERTED =
+      "SELECT true FROM outbox_slots WHERE slot_name = ANY (?::text[]) AND rowless_until IS NOT NULL";
   private static final String UNFORWARDED =
       "SELECT true FROM outbox_adoptions WHERE state <> 'done' OR id IN (SELECT adoption_id FROM outbox_adoption_held)";
 
@@ -93,6 +94,7 @@ public final class UninstallCommand extends Subcommand {
     Migrations migrations =
         Migrations.find(context, inboxOnly ? SchemaScripts.INBOX : SchemaScripts.OUTBOX);
     SchemaPart part = SchemaPart.of(migrations.part());
+    int oldest = inboxOnly ? part.oldestSupported() : Registry.KEPT_VERSION;
     Plan plan = new Plan(context);
     plan.useSchema(migrations.schema());
     if (migrations.installed() == 0) {
@@ -100,9 +102,11 @@ public final class UninstallCommand extends Subcommand {
         requireNoOneTableSetup(context.database());
       }
       plan.note("Schema %s has no %s.".formatted(migrations.schema(), migrations.name()));
-    } else if (migrations.installed() < part.oldestSupported()) {
+    } else if (migrations.installed() < oldest) {
       throw CommandException.refused(
-          part.tooOld(migrations.schema()), part.upgradeHint() + " first");
+          "The %s in schema %s is older than V%d, which this command needs"
+              .formatted(part, migrations.schema(), oldest),
+          part.upgradeHint() + " first");
     } else if (adoption.isRequested()) {
       adoption.plan(plan, control, new Removal(context.database(), migrations));
     } else if (inboxOnly) {
@@ -164,7 +168,7 @@ public final class UninstallCommand extends Subcommand {
             plan,
             control.context(),
             outboxes.stream().filter(each -> !returned.contains(each)).toList());
-    Undelivered undelivered = new Undelivered(database, outboxes, withSlots);
+    Undelivered undelivered = new Undelivered(database, outboxes);
     Removal removal = new Removal(database, migrations);
     plan.note(removal.describeRest());
     plan.step("Check that none of your objects depends on the outbox", removal::rehearse);
@@ -316,6 +320,11 @@ public final class UninstallCommand extends Subcommand {
         throw CommandException.refused(
             "The installation in schema [%s] shares slot [%s]".formatted(other, outbox.slot()),
             "move its outboxes to a slot of their own first");
+      } else if (!discard && database.holds(UNCONVERTED, outbox.slots())) {
+        throw CommandException.refused(
+            "Slot [%s] can have events from before the upgrade that have no row yet"
+                .formatted(outbox.slot()),
+            "start the upgraded connector, or give them up with --discard-undelivered");
       }
       found.add(outbox);
     }
@@ -351,7 +360,6 @@ public final class UninstallCommand extends Subcommand {
   private static void planCatchUp(
       Plan plan, Control control, Undelivered undelivered, Set<String> connectors)
       throws SQLException {
-    PostgresDatabase database = control.context().database();
     if (connectors.stream().noneMatch(name -> control.status(name).state().equals("RUNNING"))) {
       Undelivered.requireNone(undelivered.count(), catchUp());
       return;
@@ -359,11 +367,8 @@ public final class UninstallCommand extends Subcommand {
     plan.step(
         "Wait until the relay has delivered every event",
         () -> {
-          String lsn = requireNonNull(database.text("SELECT outbox_wal_end()"));
-          if (!control.await(() -> !undelivered.isReading(lsn) && undelivered.count() == 0)) {
+          if (!control.await(() -> undelivered.count() == 0)) {
             Undelivered.requireNone(undelivered.count(), catchUp());
-            throw CommandException.refused(
-                "The relay did not catch up within " + Times.format(control.timeout()), catchUp());
           }
         });
   }

@@ -85,6 +85,9 @@ final class Upgrade {
   /** The connectors that the plan stops, or that an interrupted run has left stopped. */
   private final Map<String, Connector> stopped = new LinkedHashMap<>();
 
+  /** The connectors that cannot deliver until both their plugin and the schema are upgraded. */
+  private final Map<String, Connector> interrupted = new LinkedHashMap<>();
+
   Upgrade(Plan plan, Control control, Migrations migrations) throws SQLException {
     this.plan = plan;
     this.control = control;
@@ -108,8 +111,9 @@ final class Upgrade {
    * Plans the missing migrations.
    *
    * @param isScript whether the plan is only printed, so that no connector can be stopped
+   * @param adopts whether the plan also adopts a table
    */
-  void plan(ConnectorOptions options, boolean isScript) throws SQLException {
+  void plan(ConnectorOptions options, boolean isScript, boolean adopts) throws SQLException {
     passSettings();
     if (migrations.installed() < REPLACES_STATUS) {
       for (String view : database.texts(VIEWS_OF_STATUS, migrations.schema())) {
@@ -120,8 +124,15 @@ final class Upgrade {
     }
     for (Outbox outbox : outboxes) {
       if (outbox.usesSlot()) {
-        findStopped(outbox, isScript ? List.of() : readers(outbox, options), isScript);
+        List<Connector> readers = isScript ? List.of() : readers(outbox, options);
+        findStopped(outbox, readers, isScript);
+        if (migrations.installed() < Registry.KEPT_VERSION && !outbox.isPolled()) {
+          readers.forEach(each -> interrupted.put(each.name(), each));
+        }
       }
+    }
+    if (migrations.installed() < Registry.KEPT_VERSION) {
+      new ReaderCheck(context, outboxes, interrupted.values()).run(adopts);
     }
     if (!converted.isEmpty()) {
       planWithConversion();
@@ -209,8 +220,6 @@ final class Upgrade {
         migrations.describe(CONVERTED, migrations.part().scripts().size()),
         List.of(rest),
         () -> migrations.migrate(context, followUp));
-    plan.warn(
-        "Afterwards, the outbox needs the CDC connector of this release, and there is no way back to an older one. Install the new plugin first.");
     if (stopped.isEmpty()) {
       plan.warn(
           "No connector is stopped or resumed. Resume yours afterwards; if it has Debezium's own class, run install with --connect, which moves it to OutboxCdcSource.");
@@ -305,6 +314,13 @@ final class Upgrade {
             () -> worker.replace(result, config -> {}));
       }
       plan.step("Resume connector " + name, () -> control.resumeAndAwait(name));
+    }
+    for (String name : interrupted.keySet()) {
+      if (!stopped.containsKey(name)) {
+        plan.step(
+            "Restart connector %s if it has failed while it waited for the upgrade".formatted(name),
+            () -> control.restartIfFailed(name));
+      }
     }
   }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -38,6 +39,21 @@ record Worker(Context context, Relay relay) {
         .call("GET", "/connector-plugins?connectorsOnly=false", null)
         .findValuesAsText("class")
         .contains(type);
+  }
+
+  /** Returns the worker's version of OutboxCdcSource if it has only ones that stop at V46. */
+  Optional<String> outdatedCdcSource() {
+    List<String> versions =
+        context
+            .connect()
+            .call("GET", "/connector-plugins", null)
+            .valueStream()
+            .filter(plugin -> plugin.path("class").asText().equals(Deployment.CDC_SOURCE))
+            .map(plugin -> plugin.path("version").asText())
+            .toList();
+    return versions.stream().allMatch(version -> version.matches("0\\.(\\d|10)\\..*"))
+        ? versions.stream().findFirst()
+        : Optional.empty();
   }
 
   /**

@@ -55,6 +55,15 @@ public record Control(Context context, Duration timeout) {
     return status(name);
   }
 
+  /** Restarts the failed tasks of a connector, and waits briefly until Connect reports that. */
+  public void restartIfFailed(String name) throws Exception {
+    if (status(name).state().equals("FAILED")) {
+      String path = ConnectorModel.path(name) + "/restart?includeTasks=true&onlyFailed=true";
+      context.connect().call("POST", path, null);
+      statusAfterRestart(name, Duration.ofSeconds(30));
+    }
+  }
+
   /**
    * Refuses to change or stop a connector that delivers while Kafka denies a transactional ID to
    * its other task. An exactly-once worker starts new tasks only after it has fenced the IDs of all

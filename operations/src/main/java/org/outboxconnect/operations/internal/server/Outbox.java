@@ -22,7 +22,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0}
  *     for shard 0 of 2. The name in {@code publication} also omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
- * @param hadSlot whether a CDC relay has registered, or a slot has been created for the outbox
+ * @param hadSlot whether a CDC relay has registered, or something else shows an earlier slot
  */
 public record Outbox(
     String table,

@@ -11,8 +11,11 @@ import org.outboxconnect.contract.internal.postgresql.LogicalDecoding;
  */
 public final class Registry {
 
-  /** The first schema version in which every event keeps its row until Kafka has it. */
+  /** The first schema version in which the write functions keep each event as a row. */
   public static final int CONVERTED_VERSION = 37;
+
+  /** The first schema version in which no writer can remove the row of an undelivered event. */
+  public static final int KEPT_VERSION = 46;
 
   private static final String OUTBOXES =
       """
@@ -88,25 +91,19 @@ public final class Registry {
 
   private Registry() {}
 
-  /**
-   * Returns the registered outboxes.
-   *
-   * <p>One sign for {@link Outbox#hadSlot} is that the outbox has a baseline. If the current role
-   * cannot read the baselines, the query ignores this sign. {@code hadSlot} can then be false
-   * although the outbox has had a slot.
-   */
+  /** Returns the registered outboxes. Before V37, a mark also shows that one has had a slot. */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
-    String baselines = isConverted(database) ? "outbox_baselines" : "outbox_marks";
-    boolean mayRead = database.holds("SELECT has_table_privilege(?, 'SELECT')", baselines);
+    boolean hasMarks =
+        !isConverted(database)
+            && database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
     return read(
         database,
         REGISTERED.formatted(
-            mayRead ? "outbox_table IN (SELECT outbox_table FROM " + baselines + ")" : "false"));
+            hasMarks ? "outbox_table IN (SELECT outbox_table FROM outbox_marks)" : "false"));
   }
 
   /**
-   * Whether the installation has V37 or a later version, in which every event keeps its row until
-   * Kafka has it. That migration drops the table {@code outbox_marks}.
+   * Whether the installation has V37, which drops the table {@code outbox_marks}.
    */
   public static boolean isConverted(PostgresDatabase database) throws SQLException {
     return !database.holds(

@@ -44,31 +44,22 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
       """
           .formatted(LogicalDecoding.LISTED_TABLES);
 
-  private static final String ONLY_IN_SLOT =
-      """
-      SELECT count(*) FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid])
-      WHERE table_oid IS NOT NULL AND column_texts ->> 'transient' IS DISTINCT FROM 't'
-        AND NOT EXISTS (SELECT FROM %s WHERE id = (column_texts ->> 'id')::uuid)
-      """;
-
   /** Returns the schemas of the installations that use the slot. */
   public List<String> homes() throws SQLException {
     return database.texts(HOMES, publication);
   }
 
   /**
-   * Returns the error for a slot that has the only copy of its events, or null if every event in
-   * the slot should also have a row. The caller still has to check for direct writers, which are
-   * roles that can insert and delete rows by themselves.
+   * Returns the error for a slot that can have the only copy of an event, or else null.
    */
   public @Nullable CommandException refusal() throws SQLException {
     Map<String, Integer> versions =
         SchemaMigrator.versions(database.connection(), SchemaScripts.OUTBOX);
     for (String home : homes()) {
-      if (versions.getOrDefault(home, 0) < Registry.CONVERTED_VERSION) {
+      if (versions.getOrDefault(home, 0) < Registry.KEPT_VERSION) {
         return refusal(
-            "the outbox in schema %s is older than V%d, and has events only in the slot"
-                .formatted(home, Registry.CONVERTED_VERSION),
+            "the outbox in schema %s is older than V%d, and can have events only in the slot"
+                .formatted(home, Registry.KEPT_VERSION),
             "run " + outboxctl("install --schema " + TerminalText.shellWord(home)));
       }
     }
@@ -80,14 +71,6 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
                 .formatted(table),
             "get its connector running, or move that table to the full installation with "
                 + outboxctl("install --adopt TABLE"));
-  }
-
-  /**
-   * Counts the events in the slot whose writers have deleted the row by themselves. The slot must
-   * be idle.
-   */
-  public long onlyInSlot(String table) throws SQLException {
-    return database.number(ONLY_IN_SLOT.formatted(table), slot, publication, table);
   }
 
   /** Returns the error that says why the slot stays. */

@@ -51,7 +51,7 @@ public final class SpillCommand extends Subcommand {
       paramLabel = "DURATION",
       description =
           "How long a slot in use has to stand still before it is dropped. It must"
-              + " exceed the worker's offset.flush.interval.ms. Default: 75s.")
+              + " exceed the connector's heartbeat.interval.ms. Default: 75s.")
   private String wait = "75s";
 
   @Mixin private OutboxOption selected = new OutboxOption();

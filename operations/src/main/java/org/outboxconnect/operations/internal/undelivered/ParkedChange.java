@@ -49,6 +49,11 @@ abstract class ParkedChange extends Subcommand {
     return false;
   }
 
+  /** Returns the events among which the IDs of the command line are looked up. */
+  PendingEvents withNamed(PendingEvents events) {
+    return events;
+  }
+
   abstract void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids);
 
   /**
@@ -109,11 +114,13 @@ abstract class ParkedChange extends Subcommand {
       Counts.of(pendingOf(outbox), false, filter::selects, event -> ids.add(event.id()));
     }
     found.addAll(ids);
-    boolean mayNameWaiting =
-        named != null && !found.containsAll(named) && events.pending().isPresent();
-    if (mayNameWaiting && ids.addAll(namedWaiting(plan, pendingOf(outbox), ids))) {
-      plan.warn("A waiting event that the relay is sending right now can still arrive unchanged.");
-      planPending(plan, outbox.name(), pendingOf(outbox), event -> ids.contains(event.id()));
+    PendingEvents pending =
+        named == null || found.containsAll(named)
+            ? null
+            : events.pending().map(this::withNamed).orElse(null);
+    if (pending != null && ids.addAll(namedWaiting(plan, pending, ids))) {
+      plan.warn("A waiting event that the relay has already read can still arrive unchanged.");
+      planPending(plan, outbox.name(), pending, event -> ids.contains(event.id()));
     } else if (!ids.isEmpty()) {
       planParked(plan, outbox.name(), events, List.copyOf(ids));
     }

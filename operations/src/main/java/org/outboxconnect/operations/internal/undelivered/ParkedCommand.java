@@ -305,8 +305,13 @@ public final class ParkedCommand {
   @Command(
       name = "discard",
       description =
-          "Discard parked or waiting events without sending them. A retained one is marked as published, and a transient one is deleted. Later events of their aggregates follow.")
+          "Discard events without sending them. An ID can name any pending event, but one that the relay has already read can still arrive. A retained event is marked as published, and a transient one is deleted. Later events of their aggregates follow.")
   static final class Discard extends ParkedChange {
+    @Override
+    PendingEvents withNamed(PendingEvents events) {
+      return events.including(selection.ids().stream().filter(Selection::isUuid).toList());
+    }
+
     @Override
     void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       plan.step(

@@ -22,12 +22,12 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
 
   /**
    * Deletes and returns the event's retained row. A transient row with the same ID is left to the
-   * relay, because it can belong to another event. The row is converted to JSON, because a schema
-   * that has not been upgraded lacks the column {@code transient}.
+   * relay, because it can belong to another event. The setting lets {@code outbox_keep} pass a row
+   * that the relay has yet to mark.
    */
   private static final String TAKE_ROW =
       """
-      DELETE FROM %s AS event WHERE id = ?::uuid AND to_jsonb(event) ->> 'transient' IS DISTINCT FROM 'true'
+      DELETE FROM %s WHERE id = ?::uuid AND transient IS NOT TRUE AND (SELECT set_config('outbox.marking', 'on', true)) IS NOT NULL
       RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text
       """;
 

@@ -1,5 +1,6 @@
 package org.outboxconnect.storeadmin.internal;
 
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,6 +15,14 @@ public interface PendingEvents {
 
   /** Passes each pending event to the action. The events of one aggregate are passed in order. */
   void forEach(boolean withContent, Consumer<Pending> action);
+
+  /**
+   * Adds the pending events with these IDs, so that they can be discarded. Only PostgreSQL's CDC
+   * relay needs this, because its backlog is not listed.
+   */
+  default PendingEvents including(List<String> ids) {
+    return this;
+  }
 
   /**
    * Discards the selected events, and returns their number. An event that the relay is already

@@ -150,8 +150,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return Diagnosis.of(
             POSSIBLE_GAP,
             "Events may have been lost: " + status.possibleGap(),
-            text(
-                "Compare the topics with the restored or promoted database, and with the events of any role that inserts and deletes rows by itself"),
+            text("Compare the topics with the restored or promoted database"),
             text(
                 "Find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)"),
             call("Then acknowledge the gap as " + housekeeper(), "outbox_clear_gap", ""))

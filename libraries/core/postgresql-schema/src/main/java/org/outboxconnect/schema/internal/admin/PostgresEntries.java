@@ -40,22 +40,20 @@ public record PostgresEntries(PostgresClient database, String outbox) {
         aggregate_type::text, aggregate_id::text, event_type::text, created_at, coalesce(published_at, parked.first_at) AS changed_at,
         headers::text, published_at IS NULL AS is_undelivered, position AS place
       FROM %1$s AS event LEFT JOIN %2$s AS parked (event_id, state, reason, first_at) ON parked.event_id = id
-      WHERE NOT EXISTS (SELECT FROM outbox_held WHERE event_id = event.id AND outbox_table::oid = %3$d)
+      WHERE published_at IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_held WHERE event_id = event.id AND outbox_table::oid = %3$d)
       """;
 
   /** The events that the CDC relay has parked or holds. */
   private static final String HELD =
       """
-      SELECT event_id, CASE state WHEN 'parked' THEN 'PARKED' ELSE 'HELD' END,
-        CASE WHEN state LIKE 'topic%%' THEN state || ': ' || topic ELSE reason END,
-        (SELECT event_id FROM outbox_held AS earlier
+      SELECT event.id, CASE held.state WHEN 'parked' THEN 'PARKED' ELSE 'HELD' END,
+        CASE WHEN held.state LIKE 'topic%%' THEN held.state || ': ' || held.topic ELSE held.reason END,
+        (SELECT earlier.event_id FROM outbox_held AS earlier
          WHERE earlier.state = 'parked' AND earlier.outbox_table = held.outbox_table AND held.state = 'queued'
-           AND (earlier.aggregate_hash = held.aggregate_hash AND earlier.place < held.place OR earlier.holds_topic AND earlier.topic = held.topic)
+           AND (earlier.aggregate_hash = held.aggregate_hash AND earlier.row_position < held.row_position OR earlier.holds_topic AND earlier.topic = held.topic)
          LIMIT 1),
-        column_texts[array_position(column_names, 'aggregate_type')], column_texts[array_position(column_names, 'aggregate_id')],
-        column_texts[array_position(column_names, 'event_type')], committed_at, first_at,
-        column_texts[array_position(column_names, 'headers')], true, coalesce(row_position, place)
-      FROM outbox_held AS held WHERE outbox_table::oid = %d
+        aggregate_type::text, aggregate_id::text, event_type::text, created_at, held.first_at, headers::text, true, position
+      FROM outbox_held AS held JOIN %s AS event ON event.id = held.event_id AND published_at IS NULL WHERE held.outbox_table::oid = %d
       """;
 
   /** The discarded transient events. The next discard forgets them. */
@@ -94,7 +92,7 @@ public record PostgresEntries(PostgresClient database, String outbox) {
           String.join(
               " UNION ALL ",
               ROWS.formatted(outbox, parked, oid),
-              HELD.formatted(oid),
+              HELD.formatted(outbox, oid),
               DISCARDED.formatted(outbox, oid));
       return select(sources, filter, limit, id -> contents.content(id).orElse(OutboxEntry.GONE));
     });

@@ -14,7 +14,7 @@ import org.outboxconnect.storeadmin.internal.PendingEvents;
 
 /**
  * The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside
- * the outbox, and the CDC relay stores them in {@code outbox_held}. The CDC relay also uses {@code
+ * the outbox, and the CDC relay lists them in {@code outbox_held}. The CDC relay also uses {@code
  * outbox_held} for <i>held</i> events, which wait behind a parked event or for their topic to
  * become available.
  */
@@ -44,37 +44,6 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   private static final String SELECTED =
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
-  /**
-   * The FROM clause that finds an event in {@code outbox_held} and extracts the event's columns.
-   * That table stores the names and the values of those columns in two arrays. The table can also
-   * hold a malformed logical decoding message that was parked before V37. Such a message is stored
-   * with a single column named {@code content}, which this clause returns as the payload.
-   */
-  private static final String HELD =
-      """
-      FROM outbox_held AS held, LATERAL (SELECT
-        column_texts[array_position(column_names, 'aggregate_type')], column_texts[array_position(column_names, 'aggregate_id')],
-        column_texts[array_position(column_names, 'event_type')], column_texts[array_position(column_names, 'headers')],
-        column_texts[coalesce(array_position(column_names, 'payload'), array_position(column_names, 'content'))]
-      ) AS event (aggregate_type, aggregate_id, event_type, headers, payload)
-      WHERE event_id = ?::uuid AND outbox_table = ?::regclass ORDER BY state <> 'parked', place LIMIT 1
-      """;
-
-  /**
-   * The select list that describes an event in {@code outbox_held}. It searches the headers and the
-   * payload as text instead of casting them to {@code jsonb}, because in an invalid event they need
-   * not be valid JSON.
-   */
-  private static final String HELD_EVENT =
-      """
-      SELECT coalesce(aggregate_type, ''), coalesce(aggregate_id, ''), coalesce(event_type, ''), committed_at,
-        CASE substring(headers FROM '"__connect[.]outbox[.]payload": *"([a-z]+)"')
-          WHEN 'bytes' THEN octet_length(btrim(coalesce(substring(payload FROM '"value": *"([^"]*)'), payload), '"=')) * 3 / 4
-          WHEN 'tombstone' THEN 0 ELSE octet_length(payload) END,
-        (SELECT count(*) FROM outbox_held AS later
-         WHERE (later.aggregate_hash, later.slot_name) = (held.aggregate_hash, held.slot_name) AND later.place > held.place)
-      """;
-
   private static final String CORRECT =
       """
       SELECT outbox_correct(?::uuid, jsonb_object_agg(name, CASE WHEN name IN ('payload', 'headers') THEN value::jsonb ELSE to_jsonb(value) END), ?::regclass)
@@ -86,9 +55,8 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       SELECT aggregate_type, aggregate_id, event_type, created_at,
         CASE headers ->> '__connect.outbox.payload' WHEN 'bytes' THEN octet_length(rtrim(coalesce(payload ->> 'value', payload #>> '{}'), '=')) * 3 / 4
           WHEN 'tombstone' THEN 0 ELSE octet_length(payload::text) END,
-        (SELECT count(*) FROM %1$s AS later WHERE published_at IS NULL AND position > event.position
+        (SELECT count(*) FROM %s AS later WHERE published_at IS NULL AND position > event.position
            AND (aggregate_type, aggregate_id) = (event.aggregate_type, event.aggregate_id))
-      FROM %1$s AS event WHERE id = ?::uuid
       """;
 
   @Override
@@ -119,18 +87,12 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
     return database.holds("SELECT pg_relation_size('outbox_held') > 0");
   }
 
-  /**
-   * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code
-   * outbox_held} is searched first, because an event need not have a row in the outbox table. In
-   * the write mode {@code TRANSIENT}, for example, the connector deletes the row of a held event.
-   */
-  private <T> Optional<T> find(
-      String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {
-    return database.call(() -> {
-      List<T> held =
-          hasHeldEvents() ? database.query(ofHeld + HELD, mapper, id, outbox) : List.of();
-      return (held.isEmpty() ? database.query(ofRow, mapper, id) : held).stream().findFirst();
-    });
+  /** Reads an event's row. If a partitioned outbox has the ID twice, it prefers a pending row. */
+  private <T> Optional<T> find(String id, String select, Queries.RowMapper<T> mapper) {
+    String sql =
+        "%s FROM %s AS event WHERE id = ?::uuid ORDER BY published_at DESC LIMIT 1"
+            .formatted(select, outbox);
+    return database.call(() -> database.query(sql, mapper, id)).stream().findFirst();
   }
 
   private Parked read(ResultSet row) throws SQLException {
@@ -151,40 +113,29 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
             Map.entry(
                 row.getString(1),
                 new Destination(row.getString(2), row.getString(3), row.getString(4)));
-    for (String sql : database.call(this::destinationQueries)) {
-      database
-          .call(() -> database.query(sql, mapper, (Object) ids.toArray(String[]::new)))
-          .forEach(each -> found.put(each.getKey(), each.getValue()));
-    }
+    database
+        .call(() -> database.query(destinationQuery(), mapper, (Object) ids.toArray(String[]::new)))
+        .forEach(each -> found.put(each.getKey(), each.getValue()));
     return found;
   }
 
   /**
-   * Returns the queries that read the destinations of events, which are their aggregates and
-   * topics. The queries read only what the current database role may read. For example, the role
-   * {@code outbox_housekeeper} may read the topic of a held event, but not the aggregate of any
-   * event.
+   * Returns the query for the aggregates and topics of events. It reads only what the current role
+   * may read. For example, a housekeeper may read the topic of a held event, but no aggregate.
    */
-  private List<String> destinationQueries() throws SQLException {
-    String mayRead = "SELECT has_column_privilege(?::text, ?::text, 'SELECT')";
-    List<String> queries = new ArrayList<>();
-    if (database.holds(mayRead, outbox, "aggregate_type")) {
-      queries.add(
-          "SELECT id, aggregate_type, %s, NULL FROM %s WHERE id = ANY (?::uuid[])"
-              .formatted(
-                  database.holds(mayRead, outbox, "aggregate_id") ? "aggregate_id" : "NULL",
-                  outbox));
-    }
-    if (hasHeldEvents()) {
-      queries.add(
-          "SELECT event_id, %s, nullif(topic, '') FROM outbox_held WHERE state = 'parked' AND outbox_table::oid = %d AND event_id = ANY (?::uuid[])"
-              .formatted(
-                  database.holds(mayRead, "outbox_held", "column_texts")
-                      ? "column_texts[array_position(column_names, 'aggregate_type')], column_texts[array_position(column_names, 'aggregate_id')]"
-                      : "NULL, NULL",
-                  database.number("SELECT ?::regclass::oid", outbox)));
-    }
-    return queries;
+  private String destinationQuery() throws SQLException {
+    String topic =
+        "(SELECT nullif(min(topic), '') FROM outbox_held WHERE event_id = given.id AND outbox_table::oid = %d)"
+            .formatted(database.number("SELECT ?::regclass::oid", outbox));
+    return "SELECT id, %s, %s, %s FROM unnest(?::uuid[]) AS given (id)"
+        .formatted(
+            readable("aggregate_type"), readable("aggregate_id"), hasHeldEvents() ? topic : "NULL");
+  }
+
+  private String readable(String column) throws SQLException {
+    return database.holds("SELECT has_column_privilege(?::text, ?::text, 'SELECT')", outbox, column)
+        ? "(SELECT %s FROM %s AS event WHERE event.id = given.id LIMIT 1)".formatted(column, outbox)
+        : "NULL";
   }
 
   @Override
@@ -198,16 +149,14 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
                 row.getTimestamp(4).toInstant(),
                 row.getLong(5),
                 row.getLong(6));
-    return find(id, HELD_EVENT, EVENT.formatted(outbox), event);
+    return find(id, EVENT.formatted(outbox), event);
   }
 
   @Override
   public Optional<Content> content(String id) {
-    String select = "SELECT headers::text, payload::text ";
     return find(
         id,
-        select,
-        select + "FROM " + outbox + " WHERE id = ?::uuid",
+        "SELECT headers::text, payload::text",
         row -> new Content(row.getString(1), row.getString(2)));
   }
 
@@ -241,7 +190,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
     return database.call(() ->
         database.holds(
             "SELECT has_function_privilege(to_regprocedure('outbox_pending_events(regclass)'), 'EXECUTE')"))
-        ? Optional.of(new PostgresPendingEvents(database, outbox))
+        ? Optional.of(new PostgresPendingEvents(database, outbox, List.of()))
         : Optional.empty();
   }
 }

@@ -23,8 +23,10 @@ import org.outboxconnect.storeadmin.internal.PendingEvents;
  * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to
  * deliver. This class reads the events through a cursor, and changes them in batches. All batches
  * belong to one transaction, so that a relay sees all changes at once.
+ *
+ * @param named the IDs of further events to list
  */
-record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
+record PostgresPendingEvents(PostgresClient database, String outbox, List<String> named) implements PendingEvents {
 
   private static final int MAX_ATTEMPTS = 5;
   private static final int BATCH_EVENTS = 10_000;
@@ -36,14 +38,22 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
    */
   private static final int FETCHED_CONTENTS = 32;
 
-  private static final String EVENTS =
-      "SELECT *, NULL, NULL FROM outbox_pending_events(?::regclass)";
+  private static final String LISTED = "outbox_pending_events(?::regclass)";
+
+  /** Before V46, the CDC relay would still send such an event from its slot. */
+  private static final String WITH_NAMED =
+      """
+      (WITH listed AS (SELECT * FROM outbox_pending_events(?::regclass)) TABLE listed
+       UNION ALL SELECT id, -1, 'queued', 'queued', 0, NULL, NULL FROM (
+         SELECT id FROM %s WHERE id = ANY (?::uuid[]) AND published_at IS NULL AND outbox_installed_version() >= 46
+         EXCEPT SELECT event_id FROM listed) AS named)
+      """;
+
+  private static final String EVENTS = "SELECT *, NULL, NULL FROM %s AS pending";
   private static final String WITH_CONTENT =
       """
-      SELECT * FROM outbox_pending_events(?::regclass) AS pending LEFT JOIN LATERAL (
-        SELECT column_texts[array_position(column_names, 'headers')], column_texts[array_position(column_names, 'payload')]
-        FROM outbox_held WHERE event_id = pending.event_id AND (coalesce(lsn - '0/0', 0) = pending.lsn) IS TRUE
-        UNION ALL SELECT headers::text, payload::text FROM %s WHERE id = pending.event_id LIMIT 1) AS content ON true
+      SELECT * FROM %s AS pending LEFT JOIN LATERAL (
+        SELECT headers::text, payload::text FROM %s WHERE id = pending.event_id ORDER BY published_at DESC LIMIT 1) AS content ON true
       """;
   private static final String DISCARD =
       "SELECT outbox_discard_pending(?::regclass, ?::uuid[], ?::bigint[], ?::boolean)";
@@ -53,6 +63,11 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   @Override
   public void forEach(boolean withContent, Consumer<Pending> action) {
     database.call(() -> read(withContent, (event, lsn) -> action.accept(event), () -> 0L));
+  }
+
+  @Override
+  public PendingEvents including(List<String> ids) {
+    return new PostgresPendingEvents(database, outbox, ids);
   }
 
   @Override
@@ -69,15 +84,8 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock.
-   *
-   * <p>A deadlock is possible after a CDC relay has restarted. The table {@code outbox_held} is a
-   * queue of the events that the relay could not send yet, and this method changes those events in
-   * queue order. Suppose that the queue holds A and B. After the restart, the slot delivers both
-   * events again, and the relay moves each of them to the end of the queue. When the relay has
-   * moved only A, the queue order is B, A. Until the relay has moved all events, the queue order
-   * thus differs from the order in which the slot delivers them. During that time, the relay and
-   * this method can lock the events' rows in opposite orders.
+   * Changes the selected events in one transaction. It retries after a deadlock, because the relay
+   * can lock the same rows in another order.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {
@@ -97,11 +105,14 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private long read(
       boolean withContent, ObjLongConsumer<Pending> action, PostgresClient.Work<Long> beforeCommit)
       throws SQLException {
+    String source = named.isEmpty() ? LISTED : WITH_NAMED.formatted(outbox);
+    String sql = withContent ? WITH_CONTENT.formatted(source, outbox) : EVENTS.formatted(source);
     Connection connection = database.connection();
     connection.setAutoCommit(false);
     try (PreparedStatement query =
-        Queries.prepare(
-            connection, withContent ? WITH_CONTENT.formatted(outbox) : EVENTS, outbox)) {
+        named.isEmpty()
+            ? Queries.prepare(connection, sql, outbox)
+            : Queries.prepare(connection, sql, outbox, named.toArray(String[]::new))) {
       database.executeScript(
           "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off");
       query.setFetchSize(withContent ? FETCHED_CONTENTS : BATCH_EVENTS);
