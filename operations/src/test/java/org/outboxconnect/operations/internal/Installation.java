@@ -291,6 +291,11 @@ public final class Installation implements AfterEachCallback {
     }
   }
 
+  /** Runs a statement that removes pending rows, as the relay may. */
+  public void removeRows(String statement) throws SQLException {
+    run("SET outbox.marking = on", statement);
+  }
+
   /** The first column of each row. */
   public List<String> texts(String query) throws SQLException {
     try (Connection connection = dataSource().getConnection()) {

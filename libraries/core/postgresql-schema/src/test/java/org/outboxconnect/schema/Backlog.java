@@ -1,6 +1,7 @@
 package org.outboxconnect.schema;
 
 import java.sql.SQLException;
+import java.util.Locale;
 
 /** The places in PostgreSQL where many undelivered events can be. */
 enum Backlog {
@@ -11,17 +12,6 @@ enum Backlog {
   PARKED,
   QUEUED,
   TOPIC_DENIED;
-
-  static final String SESSION = "'00000000-0000-0000-0000-000000000001'::uuid";
-
-  private static final String HOLD =
-      """
-      UPDATE outbox_held_slots SET last_place = last_place + %1$d;
-      INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, attempts,
-        column_names, column_types, column_texts, bytes)
-      SELECT 'outbox', last_place - %1$d + n, 'outbox', outbox_uuidv7(), '0/1', clock_timestamp(), n, 't', lower('%2$s'), 0, '{}', '{}', '{}', 1
-      FROM outbox_held_slots, generate_series(1, %1$d) AS n
-      """;
 
   /** The statement that writes events with the payloads from 1 up. */
   static String write(String function, int events) {
@@ -49,15 +39,18 @@ enum Backlog {
         WITHOUT_SLOT.create(database, events);
         SchemaScripts.ADMIN.apply(database.admin());
       }
-      case PARKED, QUEUED, TOPIC_DENIED -> database.run(HOLD.formatted(events, this));
+      case PARKED, QUEUED, TOPIC_DENIED -> 
+          database.run(
+              write("outbox_write", events),
+              CdcRelay.hold("outbox", "true", "position", name().toLowerCase(Locale.ROOT)));
     }
   }
 
   void drain(TestDatabase database) throws SQLException {
     switch (this) {
       case IN_SLOT, POLLED -> database.run("UPDATE outbox SET published_at = now()");
-      case WITHOUT_SLOT, BEFORE_SLOT -> database.run("DELETE FROM outbox");
-      case PARKED, QUEUED, TOPIC_DENIED -> database.run("DELETE FROM outbox_held");
+      case WITHOUT_SLOT, BEFORE_SLOT -> database.removeRows("DELETE FROM outbox");
+      case PARKED, QUEUED, TOPIC_DENIED -> database.removeRows("DELETE FROM outbox_held; DELETE FROM outbox");
     }
   }
 }

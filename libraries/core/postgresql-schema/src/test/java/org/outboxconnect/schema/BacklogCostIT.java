@@ -38,13 +38,13 @@ class BacklogCostIT {
           "SELECT outbox_cdc_check('outbox', 'outbox')",
           "SELECT outbox_cdc_register('outbox', 'outbox', true)",
           CdcRelay.BEAT,
-          "SELECT outbox_cdc_baselines('outbox', 'outbox', true)",
+          "SELECT outbox_cdc_outboxes('outbox', 'outbox')",
           "SELECT outbox_cdc_tidy('outbox', 2000)",
-          "SELECT outbox_cdc_writers('outbox', 'outbox')",
-          "SELECT outbox_cdc_confirm('outbox', NULL)",
+          "SELECT outbox_cdc_sequences(ARRAY['outbox'::regclass::oid])",
+          "SELECT outbox_cdc_refused_events('outbox')",
           "SELECT outbox_cdc_held_changes('outbox', 0)",
           "SELECT outbox_cdc_held_among('outbox', '{1, -1}')",
-          "SELECT outbox_cdc_held_page('outbox', last_place - 6000, 100, 1000000) FROM outbox_held_slots",
+          "SELECT outbox_cdc_next_held('outbox', 'outbox', 6000, 100)",
           "SELECT outbox_spill_obstacle('outbox')",
           ADMIN_STATUS);
 
@@ -107,9 +107,7 @@ class BacklogCostIT {
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(19);
         Connection backup = database.connect()) {
       CdcRelay.register(database.admin());
-      database.run(
-          "SELECT outbox_cdc_held_begin('outbox', %1$s)".formatted(Backlog.SESSION),
-          "VACUUM ANALYZE");
+      database.run("VACUUM ANALYZE");
       for (String table : List.of("outbox", "outbox_held")) {
         database.run("ALTER TABLE " + table + " SET (autovacuum_enabled = off)");
       }

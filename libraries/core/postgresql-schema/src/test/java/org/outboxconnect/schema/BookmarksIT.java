@@ -50,7 +50,6 @@ class BookmarksIT {
   void should_mark_estimates_and_see_events_that_are_held_after_a_drain() throws Exception {
     String counts = "SELECT  round(parked_events, -4), parked_events_estimated FROM outbox_status";
     try (TestDatabase database = TestDatabase.withOutboxAndSlot(19)) {
-      database.run("SELECT outbox_cdc_held_begin('outbox', %1$s)".formatted(Backlog.SESSION));
       Backlog.PARKED.create(database, 20_000);
       assertThat(database.texts(counts)).containsExactly("20000|t");
 

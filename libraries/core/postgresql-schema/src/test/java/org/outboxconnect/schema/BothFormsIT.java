@@ -95,7 +95,8 @@ class BothFormsIT {
   }
 
   private static List<String> results(TestDatabase database, String form) throws SQLException {
-    database.run("TRUNCATE outbox RESTART IDENTITY", DECODED);
+    database.removeRows("TRUNCATE outbox RESTART IDENTITY");
+    database.run(DECODED);
     List<String> results = new ArrayList<>();
     Random random = new Random(SEED);
     try (Connection writer = database.connectAs("outbox_writer")) {

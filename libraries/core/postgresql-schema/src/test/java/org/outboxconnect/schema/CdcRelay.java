@@ -18,6 +18,16 @@ final class CdcRelay {
     Sql.run(connection, "SELECT outbox_cdc_register('outbox', 'outbox')");
   }
 
+  /** Returns the statement that lists rows as held. The hash is an SQL expression. */
+  static String hold(String table, String condition, String hash, String state) {
+    return """
+    SELECT outbox_cdc_list_held('outbox', '%1$s', array_agg(position), array_agg(id), array_agg((%3$s)::bigint),
+      array_agg('Order.events'::text), array_agg('%4$s'::text), array_agg(NULL::text))
+    FROM %1$s WHERE %2$s\
+    """
+        .formatted(table, condition, hash, state);
+  }
+
   /** Reads the slot, settles its rows of public.outbox, and returns their payloads. */
   static List<String> deliver(Connection connection) throws SQLException {
     List<Map<String, String>> rows = DecodedInserts.next(connection);
@@ -31,7 +41,7 @@ final class CdcRelay {
       throws SQLException {
     Sql.texts(
         connection,
-        "SELECT outbox_cdc_settle(?, ?, ?::text[]::bigint[], ?::text[]::uuid[], '{}')",
+        "SELECT outbox_cdc_settle_rows(?, ?::regclass, ?::text[]::bigint[], ?::text[]::uuid[])",
         slot,
         table,
         rows.stream().map(row -> row.get("position")).toArray(String[]::new),
@@ -42,24 +52,22 @@ final class CdcRelay {
     return deliverFromTable(connection, "outbox", "outbox");
   }
 
-  /**
-   * Settles the rows of a table in schema public that wait up to its baseline, and returns their
-   * payloads. The slot and its publication have the same name.
-   */
+  /** Settles the rows of a table in schema public that wait for a slot, and returns their payloads. */
   static List<String> deliverFromTable(Connection connection, String slot, String table)
       throws SQLException {
+    String isWaiting =
+        Sql.texts(
+                connection,
+                "SELECT outbox_served_filter(?, ?::regclass) || ' AND ' || outbox_waiting_condition(?::regclass)",
+                slot,
+                table,
+                table)
+            .get(0);
     List<Map<String, String>> rows =
         Sql.texts(
                 connection,
-                """
-                SELECT event.position, event.id, event.payload
-                FROM outbox_cdc_baselines('%1$s', '%1$s', true) AS baseline,
-                     outbox_cdc_waiting('%1$s', '%2$s', -1e18::bigint, coalesce(last_from_table, 1e18::bigint), '{}', 100000) AS page,
-                     %2$s AS event
-                WHERE baseline.table_name = '%2$s' AND event.position = ANY (page.positions)
-                ORDER BY event.position\
-                """
-                    .formatted(slot, table))
+                "SELECT position, id, payload FROM %s AS event WHERE %s ORDER BY position"
+                    .formatted(table, isWaiting))
             .stream()
             .map(row -> row.split("\\|", 3))
             .map(row -> Map.of("position", row[0], "id", row[1], "payload", row[2]))

@@ -34,9 +34,9 @@ class ChangeShardsIT {
         String name = Shards.name(next, shard);
         delivered.addAll(CdcRelay.deliverFromTable(database.admin(), name, "outbox"));
       }
-      delivered.addAll(Shards.payloads(database, next));
 
       assertThat(delivered).containsExactly("1", "2", "3", "4", "5");
+      assertThat(Shards.payloads(database, next)).as("in the new slots").containsExactly("5");
       assertThat(database.texts("SELECT problem FROM outbox_status")).containsExactly("null");
     }
   }

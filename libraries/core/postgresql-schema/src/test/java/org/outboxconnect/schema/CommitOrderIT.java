@@ -255,76 +255,15 @@ class CommitOrderIT {
   }
 
   @Test
-  void should_move_only_while_the_connector_of_every_shard_knows_moves() throws Exception {
-    database.run("SELECT outbox_create('public', 'outbox', shards => 2)");
-    SchemaScripts.ADMIN.apply(database.admin());
-    register(0, "");
-    register(1, "");
-    register(0, "on");
-    assertThat(movesAnOvertakenRow()).isFalse();
-
-    register(1, "on");
-    assertThat(movesAnOvertakenRow()).isTrue();
-
-    register(0, "");
-    assertThat(movesAnOvertakenRow()).as("after a downgrade").isFalse();
-  }
-
-  private void register(int shard, String knowsMoves) throws SQLException {
-    database.run(
-        "SELECT outbox_cdc_register(slot_name, publication_name) FROM set_config('outbox.knows_moves', '%s', true), outbox_shards WHERE shard = %d"
-            .formatted(knowsMoves, shard));
-  }
-
-  private boolean movesAnOvertakenRow() throws SQLException {
-    database.run("DELETE FROM outbox");
-    Sql.run(slow, write("a", 2));
-    database.run(write("a", 1));
-    slow.commit();
-    return moved().equals("2");
-  }
-
-  @Test
-  void should_settle_moved_rows_by_the_positions_in_the_slot() throws Exception {
+  void should_settle_moved_rows_in_their_new_order() throws Exception {
     SchemaScripts.ADMIN.apply(database.admin());
     Sql.run(slow, write("a", 2), append("outbox", "a", 3));
     database.run(write("a", 1));
     slow.commit();
 
     assertThat(moved()).isEqualTo("2 3");
-    assertThat(CdcRelay.deliver(database.admin())).containsExactly("1", "2", "3");
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
     assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NULL")).isEmpty();
-  }
-
-  @Test
-  void should_sort_held_events_by_current_positions_and_leave_one_without_a_row_in_place()
-      throws Exception {
-    SchemaScripts.ADMIN.apply(database.admin());
-    database.run("CREATE TABLE written AS TABLE outbox");
-    Sql.run(slow, write("moved", 2));
-    database.run(write("moved", 1));
-    slow.commit();
-    Sql.run(slow, write("unmoved", 4));
-    database.run(
-        write("unmoved", 3),
-        "WITH gone AS (DELETE FROM outbox WHERE payload = '3' RETURNING *) INSERT INTO written TABLE gone");
-    slow.commit();
-    database.run(
-        "INSERT INTO written TABLE outbox",
-        "SELECT outbox_cdc_baselines('outbox', 'outbox', false)",
-        "SELECT outbox_cdc_held_begin('outbox', md5('')::uuid)",
-        """
-        SELECT outbox_cdc_hold('outbox', md5('')::uuid, jsonb_agg(jsonb_build_object(
-          'id', id, 'table_name', 'public.outbox', 'hash', length(aggregate_id), 'topic', 't', 'state', 'queued', 'names', '{payload}',
-          'types', '{jsonb}', 'texts', ARRAY[payload::text], 'position', coalesce(first_position, position)) ORDER BY strpos('2134', payload::text)))
-        FROM written\
-        """,
-        "SELECT outbox_cdc_sort_held('outbox', md5('')::uuid, 'outbox', 9223372036854775807)");
-
-    assertThat(
-            database.texts(
-                "SELECT column_texts[1] FROM outbox_held ORDER BY aggregate_hash, place"))
-        .containsExactly("1", "2", "3", "4");
   }
 
   @Test
@@ -334,9 +273,10 @@ class CommitOrderIT {
         "CREATE PUBLICATION copy FOR ALL TABLES",
         "SELECT pg_create_logical_replication_slot('copy', 'pgoutput')");
     SchemaScripts.ADMIN.apply(database.admin());
-    database.run(write("a", 0));
-    assertThat(movesAnOvertakenRow()).isTrue();
-    assertThat(database.texts("TABLE outbox_removed")).as("the deleted row").hasSize(1);
+    Sql.run(slow, write("a", 2));
+    database.run(write("a", 1));
+    slow.commit();
+    assertThat(moved()).isEqualTo("2");
     String rows = "SELECT payload, position, first_position FROM outbox ORDER BY position";
     var server = database.server();
     try (TestDatabase subscriber = TestDatabase.withOutbox(19)) {

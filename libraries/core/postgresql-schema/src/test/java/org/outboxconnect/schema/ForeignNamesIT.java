@@ -136,11 +136,11 @@ class ForeignNamesIT {
   void should_create_the_slot_beside_a_function_with_our_name_in_another_schema() throws Exception {
     try (TestDatabase database = TestDatabase.withOutbox(19)) {
       database.run(
-          "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_start_baselines(outbox regclass) RETURNS int RETURN 1 / 0");
+          "CREATE SCHEMA mine; CREATE FUNCTION mine.outbox_use_slots(outbox regclass) RETURNS int RETURN 1 / 0");
 
       SchemaScripts.ADMIN.apply(database.admin());
 
-      assertThat(database.texts("SELECT slot_name FROM outbox_baselines"))
+      assertThat(database.texts("SELECT slot_name FROM pg_replication_slots"))
           .containsExactly("outbox");
     }
   }

@@ -18,9 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 class HeldEventsIT {
 
-  private static final String SESSION = "00000000-0000-0000-0000-00000000000a";
   private static final String HELD =
-      "SELECT right(event_id::text, 1), state FROM outbox_held ORDER BY place";
+      "SELECT right(event_id::text, 1), state FROM outbox_held ORDER BY row_position";
 
   private TestDatabase database;
   private Connection relay;
@@ -74,22 +73,21 @@ class HeldEventsIT {
 
     assertThat(database.texts("SELECT published_at IS NULL FROM daily ORDER BY id"))
         .containsExactly("t", "f");
-    outcome(1, "delivered");
+    outcome("daily", 1, "delivered", "NULL");
     daily.drop("{}");
     assertThat(daily.partitions()).isEmpty();
   }
 
   @Test
-  void should_move_a_repeated_event_to_the_end_and_refuse_a_stale_session() throws Exception {
+  void should_keep_the_state_of_a_row_that_is_listed_again() throws Exception {
     start(TestDatabase.withOutboxAndSlot(19));
+    database.run(append(1), append(2));
     hold("outbox", 1, "parked");
     hold("outbox", 2, "queued");
 
     hold("outbox", 1, "queued");
 
-    assertThat(database.texts(HELD)).containsExactly("2|queued", "1|parked");
-    Sql.run(relay, "SELECT outbox_cdc_held_begin('outbox', gen_random_uuid())");
-    assertThatThrownBy(() -> hold("outbox", 3, "queued")).hasMessageContaining("taken over");
+    assertThat(database.texts(HELD)).containsExactly("1|parked", "2|queued");
   }
 
   @Test
@@ -101,19 +99,19 @@ class HeldEventsIT {
   }
 
   @Test
-  void should_not_park_a_discarded_event_again() throws Exception {
+  void should_not_offer_a_discarded_event_again() throws Exception {
     start(TestDatabase.withOutboxAndSlot(19));
+    database.run(append(1));
     hold("outbox", 1, "parked");
+
     database.run("SELECT outbox_discard('{%s}')".formatted(id(1)));
-    assertThat(database.texts(HELD)).isEmpty();
-
-    hold("outbox", 1, "parked");
 
     assertThat(database.texts(HELD)).isEmpty();
+    assertThat(CdcRelay.deliverFromTable(database.admin())).isEmpty();
   }
 
   private void requireReleaseAndDiscard() throws SQLException {
-    database.run(append(1), append(2));
+    database.run(append(1), append(2), append(3));
     hold("outbox", 1, "parked");
     hold("outbox", 2, "parked");
     hold("outbox", 3, "queued");
@@ -125,18 +123,19 @@ class HeldEventsIT {
               Sql.texts(
                   housekeeper, "SELECT outbox_discard('{%s}'), outbox_release()".formatted(id(2))))
           .containsExactly("1|1");
-      assertThatThrownBy(() -> Sql.run(housekeeper, "SELECT column_texts FROM outbox_held"))
+      assertThatThrownBy(() -> Sql.run(housekeeper, "SELECT aggregate_hash FROM outbox_held"))
           .hasMessageContaining("permission denied");
     }
     assertThat(database.texts(HELD)).containsExactly("1|queued", "3|queued");
     assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NULL"))
-        .containsExactly("1");
+        .containsExactlyInAnyOrder("1", "3");
   }
 
   @Test
   void should_report_ages_parked_events_and_problems() throws Exception {
     start(TestDatabase.withOutboxAndSlot(19));
     Sql.run(relay, "SET outbox.parks = true", "SELECT outbox_beat()");
+    database.run(append(1), append(2), append(3));
     hold("outbox", 1, "parked");
     assertThat(status()).isEqualTo("t|f|1|null");
 
@@ -147,9 +146,7 @@ class HeldEventsIT {
 
     outcome(2, "queued");
     hold("outbox", 3, "queued");
-    Sql.run(
-        relay,
-        "SELECT outbox_cdc_held_outcomes('outbox', '{3}', '{queued}', '{Order.events}', '{topic_unavailable}')");
+    outcome("outbox", 3, "queued", "topic_unavailable");
     assertThat(status()).as("behind an older event").isEqualTo("t|t|1|topic_unavailable");
 
     Sql.run(relay, "RESET outbox.parks", "SELECT outbox_beat()");
@@ -159,6 +156,7 @@ class HeldEventsIT {
   @Test
   void should_refuse_to_change_the_shards_while_an_event_is_held() throws Exception {
     start(TestDatabase.withOutboxAndSlot(19));
+    database.run(append(1));
     hold("outbox", 1, "parked");
 
     assertThatThrownBy(() -> database.run(Shards.create(2))).hasMessageContaining("held");
@@ -170,27 +168,23 @@ class HeldEventsIT {
     database = created;
     relay = database.connectAs("outbox_relay");
     CdcRelay.register(relay);
-    Sql.run(relay, "SELECT outbox_cdc_held_begin('outbox', '%s')".formatted(SESSION));
   }
 
-  /** Holds an event that was committed two hours ago. */
+  /** Holds an event as if the relay had read it two hours ago. */
   private void hold(String table, int number, String state) throws SQLException {
-    Sql.run(
-        relay,
-        """
-        SELECT outbox_cdc_hold('outbox', '%s', jsonb_build_array(jsonb_build_object(
-          'id', '%s', 'table_name', 'public.%s', 'lsn', '0/%d', 'hash', %d, 'topic', 'Order.events', 'position', %d, 'state', '%s',
-          'micros', (extract(epoch FROM now() - interval '2 hours') * 1e6)::bigint,
-          'names', ARRAY['payload'], 'types', ARRAY['jsonb'], 'texts', ARRAY['{}'])))\
-        """
-            .formatted(SESSION, id(number), table, number, number, number, state));
+    Sql.run(relay, CdcRelay.hold(table, "id = '%s'".formatted(id(number)), "position", state));
+    database.run("UPDATE outbox_held SET committed_at = now() - interval '2 hours' WHERE event_id = '%s'".formatted(id(number)));
   }
 
-  private void outcome(int place, String outcome) throws SQLException {
+  private void outcome(int number, String outcome) throws SQLException {
+    outcome("outbox", number, outcome, "NULL");
+  }
+
+  private void outcome(String table, int number, String outcome, String reason) throws SQLException {
     Sql.run(
         relay,
-        "SELECT outbox_cdc_held_outcomes('outbox', '{%d}', '{%s}', '{Order.events}', '{NULL}')"
-            .formatted(place, outcome));
+        "SELECT outbox_cdc_held_results('outbox', '%s', '{%d}', '{%s}', '{%s}', '{Order.events}', '{%s}')"
+            .formatted(table, number, id(number), outcome, reason));
   }
 
   private String status() throws SQLException {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The functions with which the connector stores and reads held events. */
+/** The functions with which the connector lists and reads held events. */
 @Tag("ci")
 class HoldingEventsIT {
 
@@ -18,7 +18,7 @@ class HoldingEventsIT {
   @BeforeEach
   void create() throws SQLException {
     database = TestDatabase.withOutbox(19);
-    beginSession();
+    database.run("SELECT outbox_set_relay('cdc')");
   }
 
   @AfterEach
@@ -29,15 +29,13 @@ class HoldingEventsIT {
   @Test
   void should_read_rows_in_proportion_to_the_page_when_the_statistics_show_one_aggregate()
       throws SQLException {
-    hold(1, 5_000, "7", "'0/0'::pg_lsn + n");
+    write(5_100);
+    database.run(holding(1, 5_000, "7"));
     database.run("ANALYZE outbox_held");
     try (Connection connection = database.connect()) {
       connection.setAutoCommit(false);
 
-      Sql.run(
-          connection,
-          holding(5_001, 5_100, "n", "'0/0'::pg_lsn + n"),
-          holding(4_901, 5_000, "7", "'0/0'::pg_lsn + n"));
+      Sql.run(connection, holding(5_001, 5_100, "position"), holding(4_901, 5_000, "7"));
       assertThat(
               Sql.texts(
                   connection,
@@ -46,7 +44,7 @@ class HoldingEventsIT {
       assertThat(
               Sql.texts(
                   connection,
-                  "SELECT count(*) || '/' || count(column_texts) FROM outbox_cdc_held_page('outbox', 5000, 1024, 1000000)"))
+                  "SELECT count(*) || '/' || count(*) FILTER (WHERE is_free) FROM outbox_cdc_next_held('outbox', 'outbox', 4900, 1024)"))
           .containsExactly("200/100");
 
       String reads =
@@ -56,29 +54,9 @@ class HoldingEventsIT {
   }
 
   @Test
-  void should_hold_the_event_of_a_renamed_outbox() throws SQLException {
-    database.run("ALTER TABLE outbox RENAME TO events_out");
-
-    hold(1, 1, "7", "'0/1'");
-
-    assertThat(database.texts("SELECT outbox_table FROM outbox_held"))
-        .containsExactly("events_out");
-  }
-
-  @Test
-  void should_recognize_a_row_from_the_table_only_within_its_aggregate() throws SQLException {
-    hold(1, 1, "7", "'0/1'");
-
-    hold(1, 1, "7", "NULL");
-    hold(1, 1, "8", "NULL");
-
-    assertThat(database.texts("SELECT aggregate_hash FROM outbox_held ORDER BY place"))
-        .containsExactly("7", "8");
-  }
-
-  @Test
   void should_resolve_an_event_that_waits_for_its_topic_only_by_its_id() throws SQLException {
-    hold(1, 2, "n", "'0/0'::pg_lsn + n");
+    write(2);
+    database.run(holding(1, 2, "position"));
     database.run("UPDATE outbox_held SET state = 'topic_missing'");
 
     assertThat(database.texts("SELECT outbox_release()")).containsExactly("0");
@@ -87,26 +65,17 @@ class HoldingEventsIT {
         "SELECT outbox_correct(md5('2')::uuid, '{\"payload\": 3}')",
         "SELECT outbox_release(ARRAY[md5('2')::uuid])");
 
-    assertThat(database.texts("SELECT state, column_texts FROM outbox_held"))
-        .containsExactly("queued|{3}");
+    assertThat(database.texts("SELECT state, payload FROM outbox_held FULL JOIN outbox ON id = event_id"))
+        .containsExactly("queued|3");
   }
 
-  private void beginSession() throws SQLException {
-    database.run("SELECT outbox_cdc_held_begin('outbox', md5('session')::uuid)");
+  private void write(int events) throws SQLException {
+    database.run(
+        "SELECT count(outbox_write('order', 'a', 'Placed', to_jsonb(n), id => md5(n::text)::uuid)) FROM generate_series(1, %d) AS n"
+            .formatted(events));
   }
 
-  private void hold(int first, int last, String hash, String lsn) throws SQLException {
-    database.run(holding(first, last, hash, lsn));
-  }
-
-  /** The expressions can use the event's number, n. */
-  private static String holding(int first, int last, String hash, String lsn) {
-    return """
-    SELECT outbox_cdc_hold('outbox', md5('session')::uuid, jsonb_agg(jsonb_build_object(
-      'id', md5(n::text)::uuid, 'table_name', 'public.outbox', 'position', n, 'hash', %s, 'lsn', %s, 'topic', 't', 'state', 'queued',
-      'names', ARRAY['payload'], 'types', ARRAY['JSON'], 'texts', ARRAY[n::text]) ORDER BY n))
-    FROM generate_series(%d, %d) AS n\
-    """
-        .formatted(hash, lsn, first, last);
+  private static String holding(int first, int last, String hash) {
+    return CdcRelay.hold("outbox", "position BETWEEN %d AND %d".formatted(first, last), hash, "queued");
   }
 }

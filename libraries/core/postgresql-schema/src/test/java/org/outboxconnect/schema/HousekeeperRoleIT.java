@@ -71,8 +71,8 @@ class HousekeeperRoleIT {
         "SELECT nextval('outbox_position_seq')",
         "SELECT outbox_write('Order', '42', 'OrderPlaced', '{}')",
         "SELECT outbox_give_up_slots('outbox')",
-        "SELECT outbox_start_baselines('outbox')",
-        "SELECT outbox_cdc_settle('outbox', 'public.outbox', '{}', '{}', '{}')",
+        "SELECT outbox_use_slots('outbox')",
+        "SELECT outbox_cdc_settle_rows('outbox', 'public.outbox', '{}', '{}')",
       })
   void should_not_let_the_housekeeper_do_anything_else(String statement) throws Exception {
     try (Connection scheduler = database.connectAs("scheduler")) {
@@ -85,7 +85,7 @@ class HousekeeperRoleIT {
       strings = {
         "SELECT outbox_cleanup('0')",
         "SELECT outbox_give_up_slots('outbox')",
-        "SELECT * FROM outbox_baselines",
+        "SELECT * FROM outbox_runs",
         "SELECT outbox_relay_obstacle()",
       })
   void should_let_nobody_else_keep_house(String statement) throws Exception {

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.testing.Manual;
 import org.outboxconnect.testing.RequiredTool;
 
@@ -29,7 +26,6 @@ class LostSlotIT extends DatabasePerTest {
     SchemaScripts.ADMIN.apply(database.admin());
     CdcRelay.register(database.admin());
     Event.numbered(database.admin(), "outbox_write", 1);
-    assertThat(CdcRelay.deliverFromTable(database.admin())).isEmpty();
   }
 
   @Test
@@ -90,33 +86,24 @@ class LostSlotIT extends DatabasePerTest {
     CdcRelay.register(database.admin());
     Event.numbered(database.admin(), "outbox_write", 3);
 
-    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2");
-    assertThat(CdcRelay.deliver(database.admin())).containsExactly("3");
+    assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2", "3");
+    assertThat(CdcRelay.deliver(database.admin())).as("in the new slot").containsExactly("3");
     assertThat(database.texts("SELECT problem, possible_gap, pending_rows FROM outbox_status"))
         .containsExactly("null|null|0");
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "IN ROLE outbox_owner, true",
-    "'IN ROLE outbox_inserter, outbox_housekeeper', true",
-    "IN ROLE pg_write_all_data, true",
-    "'IN ROLE outbox_writer, outbox_inserter', false",
-    "CREATEROLE IN ROLE outbox_owner, false",
-    "SUPERUSER, false"
-  })
-  void should_refuse_to_spill_and_report_a_gap_only_beside_a_direct_writer(
-      String attributes, boolean isDirect) throws SQLException {
-    database.run("CREATE ROLE direct LOGIN " + attributes);
-    try {
-      String obstacle = database.texts(SPILL).get(0);
+  @Test
+  void should_spill_and_report_no_gap_beside_a_role_that_deletes_its_own_rows() throws SQLException {
+    database.run("CREATE ROLE direct LOGIN IN ROLE outbox_owner");
+    try (Connection direct = database.connectAs("direct")) {
+      Sql.run(direct, "SELECT outbox_append('Order', '42', 'Placed', '2'); DELETE FROM outbox WHERE payload = '2'");
+      assertThat(database.texts(SPILL)).containsExactly("null");
       database.dropSlot();
-      CdcRelay.deliverFromTable(database.admin());
       SchemaScripts.ADMIN.apply(database.admin());
       CdcRelay.register(database.admin());
 
-      assertThat(List.of(obstacle, database.texts(GAP).get(0)))
-          .allSatisfy(text -> assertThat(text).matches(isDirect ? ".*\\bdirect\\b.*" : "null"));
+      assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2");
+      assertThat(database.texts(GAP)).containsExactly("null");
     } finally {
       database.run("DROP ROLE direct");
     }

@@ -75,9 +75,9 @@ class OddNamesIT {
         .containsExactly(PUBLICATION.substring(1, PUBLICATION.length() - 1));
     Sql.texts(
         database.admin(),
-        "SELECT outbox_cdc_settle('odd', ?, array_agg(position), array_agg(id), '{}') FROM "
+        "SELECT outbox_cdc_settle_rows('odd', ?::regclass, array_agg(position), array_agg(id)) FROM "
             + outbox,
-        schema + "." + table);
+        outbox);
     assertThat(
             database.texts(
                 "SELECT payload FROM %s WHERE published_at IS NOT NULL ORDER BY position"

@@ -22,7 +22,7 @@ class OtherVersionsIT {
       SchemaScripts.ADMIN.apply(database.admin());
       Event.write(database.admin(), anEvent().withPayload("2"));
 
-      assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1");
+      assertThat(CdcRelay.deliverFromTable(database.admin())).containsExactly("1", "2");
       assertThat(CdcRelay.deliver(database.admin())).containsExactly("2");
       assertThat(database.texts("SELECT id FROM outbox")).isEmpty();
       assertThat(database.texts("SELECT to_jsonb(s) ->> 'failover' FROM pg_replication_slots AS s"))

@@ -154,7 +154,7 @@ class OutboxChecksIT {
           .as("%s by %s", why, way)
           .doesNotThrowAnyException();
     }
-    database.run("TRUNCATE outbox");
+    database.removeRows("TRUNCATE outbox");
   }
 
   static Stream<Arguments> accepted() {

@@ -79,7 +79,7 @@ class OutboxCreateIT {
         .containsExactly("2", "3");
 
     String settle =
-        "SELECT outbox_cdc_settle('bank', '%1$s', array_agg(position), array_agg(id), '{}') FROM %1$s";
+        "SELECT outbox_cdc_settle_rows('bank', '%1$s', array_agg(position), array_agg(id)) FROM %1$s";
     database.run(settle.formatted("shop.events"), settle.formatted("bank.events"));
 
     assertThat(database.texts("SELECT payload FROM shop.events")).containsExactly("1");

@@ -82,7 +82,7 @@ class PartitionPublicationIT extends DatabasePerTest {
             "SELECT outbox_create_partitions('daily')",
             "SELECT outbox_partitions('daily')",
             "CALL outbox_drop_partitions('daily', '0', '{}')",
-            "SELECT * FROM outbox_baselines"
+            "SELECT * FROM outbox_runs"
           }) {
         assertThatThrownBy(() -> Sql.run(service, denied))
             .as(denied)

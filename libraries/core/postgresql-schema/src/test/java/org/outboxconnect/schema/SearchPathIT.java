@@ -201,20 +201,20 @@ class SearchPathIT {
       Sql.run(
           attacker,
           "CREATE TEMP TABLE outbox_registry ()",
-          "CREATE TEMP TABLE outbox_baselines ()",
+          "CREATE TEMP TABLE outbox_held ()",
           "SELECT public.outbox_cdc_register('outbox'::text, 'outbox'::text, true)",
           "SELECT public.outbox_beat('outbox'::text, pg_catalog.now())",
           "SELECT public.outbox_relay_report(NULL::regclass, 'outbox'::text, 1, 'x'::text, 1)",
           "SELECT public.outbox_clear_quarantine('public.outbox'::regclass)",
-          "SELECT public.outbox_cdc_confirm('outbox'::text, '0/1'::pg_lsn)",
+          "SELECT public.outbox_cdc_obstacle('outbox'::text, NULL::text)",
           "SELECT public.outbox_polling_register('public.outbox'::regclass)",
           "SELECT public.outbox_write('Order', '42', 'OrderPlaced', '1'::jsonb)",
-          "SELECT public.outbox_cdc_baselines('outbox'::text, 'outbox'::text, true)",
-          "SELECT public.outbox_cdc_pending('outbox'::text, 'public.outbox'::regclass, 0::bigint, 9::bigint, '{}', 1)",
+          "SELECT public.outbox_cdc_outboxes('outbox'::text, 'outbox'::text)",
+          "SELECT public.outbox_cdc_next_held('outbox'::text, 'public.outbox'::regclass, 0::bigint, 1)",
           "SELECT public.outbox_cdc_tidy('outbox'::text, 1)",
           "SELECT public.outbox_spill_obstacle('outbox'::text)",
           "SELECT public.outbox_note_spill_check('outbox'::text)",
-          "SELECT public.outbox_cdc_settle('outbox'::text, 'public.outbox'::text, '{}', '{}', '{}')",
+          "SELECT public.outbox_cdc_settle_rows('outbox'::text, 'public.outbox'::regclass, '{}', '{}')",
           "SELECT public.outbox_note_gap('outbox'::text, 'x'::text)",
           "SELECT public.outbox_cdc_check('outbox'::text, 'outbox'::text)",
           "SELECT public.outbox_clear_gap('public.outbox'::regclass)",
@@ -239,7 +239,7 @@ class SearchPathIT {
       Sql.run(
           attacker,
           "INSERT INTO bait (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), 'o', 'a', 'E', '1')",
-          "SELECT outbox_cdc_settle('outbox', 'public.bait', array_agg(position), array_agg(id), '{}') FROM bait");
+          "SELECT outbox_cdc_settle_rows('outbox', 'public.bait', array_agg(position), array_agg(id)) FROM bait");
       assertThat(database.texts("SELECT reason FROM outbox_unsettled")).isEmpty();
       assertThat(Sql.texts(attacker, "SELECT outbox_polling_register('bait')"))
           .containsExactly("null");

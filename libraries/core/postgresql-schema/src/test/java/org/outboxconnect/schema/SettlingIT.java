@@ -67,8 +67,8 @@ class SettlingIT extends DatabasePerTest {
 
     assertThat(rows).hasSize(1);
     assertThat(database.texts(ROWS)).containsExactly("1|f");
-    assertThat(database.texts("SELECT * FROM outbox_cdc_baselines('second', 'outbox', true)"))
-        .isEmpty();
+    assertThat(database.texts("SELECT is_served FROM outbox_cdc_outboxes('second', 'outbox')"))
+        .containsExactly("f");
   }
 
   @ParameterizedTest
@@ -106,7 +106,6 @@ class SettlingIT extends DatabasePerTest {
       throws SQLException {
     Event.numbered(database.admin(), "outbox_write", 1);
     Event.numbered(database.admin(), "outbox_append", 2);
-    assertThat(CdcRelay.deliverFromTable(database.admin())).as("before the fault").isEmpty();
 
     database.run(fault);
     Event.numbered(database.admin(), "outbox_write", 3);

@@ -40,7 +40,7 @@ class SilentLossIT {
 
   @AfterEach
   void removeTheTrigger() throws SQLException {
-    database.run("DROP TRIGGER IF EXISTS meddler ON outbox", "TRUNCATE outbox");
+    database.removeRows("DROP TRIGGER IF EXISTS meddler ON outbox; TRUNCATE outbox");
   }
 
   @ParameterizedTest(name = "{0}: {1} {2}")

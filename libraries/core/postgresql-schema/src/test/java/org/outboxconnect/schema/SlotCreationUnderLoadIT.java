@@ -31,8 +31,6 @@ class SlotCreationUnderLoadIT {
 
       Event.call(admin, "outbox_write", anEvent());
       assertThat(DecodedInserts.next(admin)).hasSize(1);
-      assertThat(database.texts("SELECT count(baseline) FROM outbox_baselines"))
-          .containsExactly("1");
     }
   }
 
@@ -53,8 +51,6 @@ class SlotCreationUnderLoadIT {
       assertThat(output).doesNotContain("WARNING");
       assertThat(database.texts("SELECT slot_name FROM pg_replication_slots"))
           .containsExactlyInAnyOrder("outbox_2_0", "outbox_2_1");
-      assertThat(database.texts("SELECT count(baseline) FROM outbox_baselines"))
-          .containsExactly("2");
     }
   }
 

@@ -119,9 +119,14 @@ final class TestDatabase implements AutoCloseable {
         "SELECT outbox_slot_made()");
   }
 
+  /** Runs statements that remove pending rows, as the relay may. */
+  void removeRows(String statements) throws SQLException {
+    run("SELECT set_config('outbox.marking', 'on', true); " + statements);
+  }
+
   /** Makes the next test start as if the database were new. */
   void emptyTableAndSlot() throws SQLException {
-    run("TRUNCATE outbox");
+    removeRows("TRUNCATE outbox");
     DecodedInserts.next(admin);
   }
 
@@ -134,7 +139,7 @@ final class TestDatabase implements AutoCloseable {
 
   /**
    * Disables the logins that this test has created. One that has joined the server's roles would
-   * count as a direct writer of every later test's outbox.
+   * keep a later test from converting its outbox to V37.
    */
   private void disableLogins(Connection postgres) throws SQLException {
     for (String role :

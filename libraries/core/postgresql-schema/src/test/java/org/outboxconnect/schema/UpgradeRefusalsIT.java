@@ -23,6 +23,7 @@ class UpgradeRefusalsIT {
 
   private static final int BEFORE = 35;
   private static final String OBSTACLE = "outbox_upgrade_obstacle";
+  private static final String SESSION = "md5('session')::uuid";
   private static final String CDC = "SELECT outbox_set_relay('cdc');";
 
   @AutoClose private TestDatabase database;
@@ -166,7 +167,7 @@ class UpgradeRefusalsIT {
     Event.numbered(database.admin(), "outbox_write", 1);
     UUID parked = Event.write(database.admin(), Event.anEvent().withPayload("2")).get(0);
     database.run(
-        "SELECT outbox_cdc_held_begin('outbox', %s)".formatted(Backlog.SESSION),
+        "SELECT outbox_cdc_held_begin('outbox', %s)".formatted(SESSION),
         """
         SELECT outbox_cdc_hold('outbox', %s, jsonb_build_array(jsonb_build_object(
           'id', '%s', 'table_name', 'public.outbox', 'lsn', max(lsn), 'hash', 1, 'topic', 't', 'state', 'parked',
@@ -174,7 +175,7 @@ class UpgradeRefusalsIT {
         FROM pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')
         WHERE get_byte(data, 0) = ascii('I')\
         """
-            .formatted(Backlog.SESSION, parked));
+            .formatted(SESSION, parked));
     assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked");
 
     database.upgrade(36);

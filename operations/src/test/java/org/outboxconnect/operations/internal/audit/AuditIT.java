@@ -83,8 +83,8 @@ class AuditIT {
     createTopic("delete");
     shop.run(
         "SELECT outbox_write('%s', n::text, 'Placed', '{}') FROM generate_series(1, 20) AS n"
-            .formatted(shop.name()),
-        "DELETE FROM outbox");
+            .formatted(shop.name()));
+    shop.removeRows("DELETE FROM outbox");
 
     assertThat(audit().exits(1).text())
         .contains("needs retained rows")

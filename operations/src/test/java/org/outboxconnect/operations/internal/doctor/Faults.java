@@ -114,7 +114,7 @@ final class Faults {
             "truncated registry",
             "no-relay",
             "TRUNCATE",
-            sql("TRUNCATE outbox_registry, outbox_baselines, outbox_slots")),
+            sql("TRUNCATE outbox_registry, outbox_slots")),
         fault(
             "replication login of another service",
             "access-replication",

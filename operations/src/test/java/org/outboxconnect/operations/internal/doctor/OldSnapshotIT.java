@@ -23,7 +23,8 @@ class OldSnapshotIT {
       statement.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       shop.run(
           "SELECT count(outbox_write('o', 'a', 'E', '1')) FROM generate_series(1, 12000)",
-          "DELETE FROM outbox", // as the relay does
+          "SET outbox.marking = on", // as the relay does
+          "DELETE FROM outbox",
           "VACUUM outbox");
       int process = report.unwrap(PGConnection.class).getBackendPID();
 

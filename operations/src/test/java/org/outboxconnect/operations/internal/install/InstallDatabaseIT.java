@@ -173,7 +173,7 @@ class InstallDatabaseIT {
     assertThat(ctl("uninstall").exits(1).err()).contains("1 event(s) are undelivered");
 
     shop.run(
-        "INSERT INTO outbox_unsettled (outbox_table, position, id, reason) SELECT 'outbox', first_position, id, 'locked' FROM outbox");
+        "INSERT INTO outbox_unsettled (outbox_table, position, id, reason) SELECT 'outbox', position, id, 'locked' FROM outbox");
 
     ctl("uninstall").exits(0);
     ctl("uninstall", "--inbox-only").exits(0);

@@ -232,11 +232,6 @@ class ResetsAndMovesIT {
       assertThat(shop.records(shop.topic(), 6).stream().map(ConsumerRecord::value).distinct())
           .containsExactly("1", "2", "3", "4", "5", "6");
       assertThat(
-              green.texts(
-                  "SELECT dropped_lsn > pg_current_wal_lsn() FROM outbox_connect.outbox_slots"))
-          .as("the stored offset was beyond green's WAL")
-          .containsExactly("t");
-      assertThat(
               green.texts("SELECT concat(possible_gap, problem) FROM outbox_connect.outbox_status"))
           .containsExactly("");
       shop.rest().delete(shop.name());

@@ -34,7 +34,7 @@ class SafeDefaultsIT {
   private static final String OWNERS_AND_GRANTS =
       """
       SELECT concat_ws(' ', oid::regclass, relowner::regrole, ARRAY(SELECT unnest(relacl)::text ORDER BY 1)) FROM pg_class
-      WHERE relname IN ('outbox', 'outbox_baselines', 'outbox_registry')
+      WHERE relname IN ('outbox', 'outbox_runs', 'outbox_registry')
       UNION ALL
       SELECT concat_ws(' ', oid::regprocedure, proowner::regrole, ARRAY(SELECT unnest(proacl)::text ORDER BY 1)) FROM pg_proc
       WHERE proname IN ('outbox_write', 'outbox_append') AND prokind = 'f'

@@ -27,7 +27,7 @@ class SplitOwnersIT {
         FOR object IN
           SELECT 'ROUTINE ' || oid::regprocedure FROM pg_proc WHERE pronamespace = 'public'::regnamespace
           UNION ALL SELECT 'TABLE ' || oid::regclass FROM pg_class
-          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_baselines', 'outbox_unsettled')
+          WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND relname NOT IN ('outbox_runs', 'outbox_unsettled')
         LOOP
           EXECUTE format('ALTER %s OWNER TO outbox_owner', object);
         END LOOP;
@@ -58,7 +58,7 @@ class SplitOwnersIT {
       ctl.run("install", "--yes", "--schema=public").exits(0);
       sql.execute(SPLIT);
       sql.execute("CREATE TABLE outbox_entry ()"); // the user's, named like one of our functions
-      assertThatThrownBy(() -> sql.execute("SELECT outbox_cdc_baselines('outbox', 'outbox', true)"))
+      assertThatThrownBy(() -> sql.execute("SELECT outbox_cdc_tidy('outbox', 1)"))
           .hasMessageContaining("permission denied");
       for (String command : List.of("recover", "status", "doctor")) {
         assertThat(ctl.run(command).exits(1).text())

@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -177,9 +178,8 @@ class RecoverIT {
     shop.stopConnector();
     JsonNode offsets = shop.rest().offsets(shop.name());
     ((ObjectNode) offsets.at("/offsets/0/offset"))
-        .put("ts_usec", 1)
-        .put("lsn", 999_999_999_999L)
-        .put("lsn_commit", 999_999_999_999L);
+        .put("outbox_run", UUID.randomUUID().toString())
+        .put("outbox_number", 1);
     new ConnectClient(Installation.connect().worker(0).restUrl())
         .call("PATCH", ConnectorModel.path(shop.name()) + "/offsets", offsets);
     Files.writeString(mode, "required");
@@ -213,6 +213,7 @@ class RecoverIT {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.write(1, 1);
     shop.delivered(1);
+    shop.await("SELECT pending_rows = 0 FROM outbox_status");
     String truncate =
         "TRUNCATE "
             + shop.texts(
@@ -246,8 +247,7 @@ class RecoverIT {
     shop.run(
         "SELECT pg_drop_replication_slot('outbox')",
         "DROP PUBLICATION outbox",
-        "SELECT outbox_create('public', 'outbox', shards => 2)",
-        "DELETE FROM outbox_baselines");
+        "SELECT outbox_create('public', 'outbox', shards => 2)");
     shop.ctl().withoutConnect().run("install", "--yes").exits(0);
     shop.run(
         "SELECT outbox_write('order', n::text, 'Placed', '{}') FROM generate_series(1, 20) AS n");

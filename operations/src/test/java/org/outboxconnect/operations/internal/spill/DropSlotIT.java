@@ -3,6 +3,8 @@ package org.outboxconnect.operations.internal.spill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,22 +58,24 @@ class DropSlotIT {
         "SELECT pending_rows = 0 AND problem IS NULL AND possible_gap IS NULL FROM outbox_status");
   }
 
-  @Test
-  void should_refuse_until_the_events_of_a_direct_writer_are_delivered() throws Exception {
-    String role = shop.name() + "_orm";
-    shop.run(
-        "CREATE ROLE %1$s LOGIN; GRANT INSERT, DELETE ON outbox TO %1$s".formatted(role),
-        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), '%s', 'a', 'Placed', '1'); DELETE FROM outbox"
-            .formatted(shop.name()));
+  @ParameterizedTest
+  @ValueSource(strings = {"spill", "drop-slot"})
+  void should_lose_no_event_of_a_superuser_that_deletes_its_own_rows(String command) throws Exception {
+    shop.run("SELECT outbox_cdc_register('outbox', 'outbox')");
+    List<String> payloads = IntStream.rangeClosed(1, 20).mapToObj(String::valueOf).toList();
+    for (String payload : payloads) {
+      shop.run(
+          "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (gen_random_uuid(), '%s', 'a', 'Placed', '%2$s'); DELETE FROM outbox WHERE payload = '%2$s'"
+              .formatted(shop.name(), payload));
+    }
 
-    assertThat(ctl().run("drop-slot", "--yes").exits(1).err())
-        .contains("1 event(s)", "only in the slot", role);
-    assertThat(shop.texts("SELECT problem FROM outbox_status")).containsOnlyNulls();
+    ctl().run(command, "--yes").exits(0);
+    assertThat(shop.texts(SLOTS)).isEmpty();
 
     shop.start(shop.connector("outbox-cdc.json"));
-    assertThat(shop.delivered(1)).containsExactly("1");
-    assertThat(ctl().run("drop-slot", "--yes").exits(0).err()).contains(role);
-    assertThat(shop.texts(SLOTS)).isEmpty();
+    assertThat(shop.delivered(20)).isEqualTo(payloads);
+    shop.await("SELECT count(*) = 0 FROM outbox");
+    assertThat(shop.texts("SELECT possible_gap FROM outbox_status")).containsOnlyNulls();
   }
 
   @Test

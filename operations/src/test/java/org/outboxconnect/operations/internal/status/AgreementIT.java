@@ -71,7 +71,7 @@ class AgreementIT {
     withSlotThatIsUpToDate();
     db.run(
         "INSERT INTO outbox_slots (slot_name) VALUES ('outbox') ON CONFLICT DO NOTHING",
-        "SELECT outbox_cdc_bypass('outbox', true), outbox_cdc_obstacle('outbox', 'it lags')");
+        "SELECT outbox_cdc_obstacle('outbox', 'it lags')");
 
     assertThat(ctl().run("status").exits(1).out()).contains("slot_stalled", "from the table");
     assertThat(ctl().run("doctor").exits(1).out())

@@ -88,7 +88,7 @@ class RepairByCauseIT {
             .formatted(EVENTS - 1));
     String isStuck =
         relay == Relay.CDC
-            ? "SELECT max(place) > %d FROM outbox_held".formatted(EVENTS)
+            ? "SELECT count(*) > %d FROM outbox_held".formatted(EVENTS)
             : "SELECT count(*) >= least(10000, %d) FROM outbox_parked".formatted(EVENTS / 8 + 2);
     Wait.require("the events to be held", PATIENCE, () -> shop.texts(isStuck).contains("t"));
     AtomicBoolean isWriting = new AtomicBoolean(true);
@@ -217,7 +217,7 @@ class RepairByCauseIT {
   }
 
   @Test
-  void should_discard_held_events_that_a_restarted_relay_moves_meanwhile() throws Exception {
+  void should_discard_held_events_that_the_relay_locks_in_another_order() throws Exception {
     start(Relay.CDC);
     // The command is to detect the deadlock, after it has formed.
     shop.run(
@@ -231,11 +231,11 @@ class RepairByCauseIT {
         Statement statement = relay.createStatement()) {
       relay.setAutoCommit(false);
       statement.execute(
-          "SET deadlock_timeout = '1min'; UPDATE outbox_held_slots SET last_place = last_place + 2");
+          "SET deadlock_timeout = '1min'; UPDATE outbox_held_slots SET added = added + 2");
       new Thread(discard).start();
       shop.await(
           "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%discard_pending%'");
-      statement.execute("UPDATE outbox_held SET place = place + 2");
+      statement.execute("UPDATE outbox_held SET last_at = now()");
       shop.await(
           "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%discard_pending%'");
       relay.commit();
