@@ -74,7 +74,7 @@ BEGIN
     EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
     made := made + 1;
   END LOOP;
-  PERFORM outbox_home.outbox_create_keep_triggers(outbox) WHERE made > 0 AND outbox_home.outbox_entry(outbox) IS NOT NULL;
+  PERFORM outbox_home.outbox_create_keep_triggers(outbox) WHERE made > 0 AND (outbox_home.outbox_entry(outbox)).outbox_table IS NOT NULL;
   RETURN made;
 END
 $function$;
