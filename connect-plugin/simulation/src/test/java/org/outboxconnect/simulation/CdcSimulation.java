@@ -4,15 +4,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+import org.outboxconnect.simulation.Ledger.Setback;
 import org.outboxconnect.simulation.MemoryServer.Obstacle;
 import org.outboxconnect.simulation.Schedule.Action;
 
@@ -21,25 +22,22 @@ import org.outboxconnect.simulation.Schedule.Action;
  * in memory. A seed fixes the setup and every step. {@link Ledger} checks the guarantees after each
  * step; when the faults stop, everything has to be delivered, and the tables have to be empty. An
  * operator then resolves only invalid events, and those without an automatic retry. Finally, a
- * {@link DelayPhase} checks that one more fault delays only what it affects, and the sweep has to
- * find a missed row.
+ * {@link DelayPhase} checks that one more fault delays only what it affects, and the relay has to
+ * find a row that was loaded at a closed position.
  */
 final class CdcSimulation {
 
-  /** One of this many seeds concentrates on outages of the SMTs. */
-  private static final int SMT_OUTAGE_SEEDS = 8;
-
-  /** One of this many seeds concentrates on backlogs, with a slot that loses nothing. */
-  static final int DRAIN_SEEDS = 8;
+  /** Among this many seeds, one concentrates on outages of the SMTs, and two on exactly-once. */
+  private static final int KINDS_OF_SEEDS = 8;
 
   private static final int STEPS_WITH_FAULTS = 1_500;
   private static final int MAX_STEPS_TO_DRAIN = 200_000;
 
   private final long seed;
   private final boolean parks;
-  private final Defect defect;
   private final Schedule schedule;
   private final CdcConfig config;
+  private final Wire wire;
   private final MemoryServer server;
   private final StreamFaults faults;
   private final Operator operator;
@@ -56,9 +54,6 @@ final class CdcSimulation {
   private final int interleavedPercent;
   private final List<Action> actions = new ArrayList<>();
 
-  /** How often a row is removed directly after the relay has proven that none was. */
-  private int removesAfterProofPercent;
-
   private MemoryServer.Copy backup;
 
   CdcSimulation(long seed, Defect defect) {
@@ -68,18 +63,18 @@ final class CdcSimulation {
   CdcSimulation(long seed, Defect defect, boolean hasStandby) {
     this.seed = seed;
     this.hasStandby = hasStandby;
-    this.defect = defect;
     this.schedule = new Schedule(seed);
     this.parks = schedule.chance(85);
-    boolean isExactlyOnce = schedule.chance(30) && !hasStandby;
-    this.config = config(parks, isExactlyOnce);
+    boolean isAboutExactlyOnce = seed % (KINDS_OF_SEEDS / 2) == 2 && !hasStandby;
+    boolean isExactlyOnce = isAboutExactlyOnce || (schedule.chance(20) && !hasStandby);
+    this.config = config(parks, isExactlyOnce && schedule.chance(50));
+    this.wire = new Wire(config);
     this.server =
         new MemoryServer(
             schedule::micros, schedule.oneOf(List.of(MemoryServer.Standby.values())), defect);
     this.ledger = new Ledger(server, isExactlyOnce);
     this.operator = new Operator(server, schedule, ledger);
     this.faults = new StreamFaults(server, schedule);
-    server.onHeartbeat = ledger::checkAcknowledgedTime;
     MemoryWorker.Database database = new MemoryWorker.Database(server, this::connect, this::wrap);
     this.worker =
         new MemoryWorker(
@@ -104,13 +99,12 @@ final class CdcSimulation {
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
-    server.backlogRows = schedule.oneOf(List.of(3, 10, Integer.MAX_VALUE));
     addWork();
-    if (seed % DRAIN_SEEDS == 2) {
-      addFaultsOfDrain();
+    if (isAboutExactlyOnce) {
+      addFaultsOfExactlyOnce();
     } else if (seed % 2 != 0) {
-      addFaultsOfStream();
-    } else if (seed % SMT_OUTAGE_SEEDS == 4) {
+      addFaultsOfReading();
+    } else if (seed % KINDS_OF_SEEDS == 4) {
       addSmtOutages();
     } else {
       addFaults();
@@ -122,16 +116,15 @@ final class CdcSimulation {
     }
   }
 
-  static CdcConfig config(boolean parks, boolean isExactlyOnce) {
+  static CdcConfig config(boolean parks, boolean requiresExactlyOnce) {
     Map<String, String> settings = new HashMap<>();
     for (String required :
         List.of("database.hostname", "database.dbname", "database.user", "topic.prefix")) {
       settings.put(required, "outbox");
     }
-    settings.put("max.batch.size", "12"); // so that small batches count as a backlog too
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("retriable.restart.connector.wait.ms", "250");
-    settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");
+    settings.put("exactly.once.support", requiresExactlyOnce ? "required" : "requested");
     settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
     settings.put("value.converter", "org.apache.kafka.connect.storage.StringConverter");
     settings.put("transforms", "guard,outbox");
@@ -147,23 +140,25 @@ final class CdcSimulation {
   }
 
   private MemoryStore connect() {
-    return new MemoryStore(server, schedule, config, pageRows);
+    return new MemoryStore(server, schedule, ledger, wire, pageRows);
   }
 
-  private CdcStore wrap(CdcStore connection) {
-    return new StoreCalls(this::interleave, schedule, defect).wrap(CdcStore.class, connection);
+  private CdcStore wrap(MemoryStore connection) {
+    return new StoreCalls(connection, this::interleave).wrap();
   }
 
   /** Each seed has its own speeds, so that some have a backlog, a slow broker or a slow standby. */
   private void addWork() {
     actions.add(new Action(200, workers.onOne(MemoryWorker::runTaskThread)));
-    sometimes(40, workers.onOne(MemoryWorker::runBackgroundThread));
+    sometimes(50, workers.onOne(MemoryWorker::runBackgroundThread));
     sometimes(80, workers.onOne(MemoryWorker::transmit));
     sometimes(80, workers.onOne(MemoryWorker::acknowledge));
     sometimes(20, workers.onOne(MemoryWorker::flushOffsets));
     sometimes(10, workers.onOne(MemoryWorker::watch));
     sometimes(20, writers::write);
     sometimes(15, writers::endTransaction);
+    sometimes(20, writers::finishCommit);
+    sometimes(5, server::flush);
     sometimes(15, () -> server.replicate(schedule.between(1, 8)));
     sometimes(15, server::synchronizeSlot);
     sometimes(2, server::checkpoint);
@@ -171,8 +166,8 @@ final class CdcSimulation {
     sometimes(3, this::repairTopics);
     sometimes(4, this::releaseLock);
     sometimes(4, worker::deleteOffsetOfOtherHistory);
-    sometimes(6, faults::repair);
-    sometimes(1, operator::clearGap);
+    sometimes(2, faults::repair);
+    sometimes(4, this::repairTables);
   }
 
   private void sometimes(int weight, Runnable action) {
@@ -204,15 +199,14 @@ final class CdcSimulation {
     }
   }
 
-  private void addFaultsOfDrain() {
-    server.backlogRows = schedule.between(1, 3);
-    writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
-    sometimes(schedule.oneOf(List.of(1, 10)), writers::finishCommit);
-    sometimes(schedule.between(1, 2), this::kill);
-    inSomeSeeds(30, 1, writers::writeOnlyToWal);
-    removesAfterProofPercent = schedule.oneOf(List.of(0, 20, 20));
-    inSomeSeeds(30, 1, this::hinderStream);
-    sometimes(2, faults::freeStream);
+  /** Tasks are killed during backlogs, without a slot, and while they release held events. */
+  private void addFaultsOfExactlyOnce() {
+    sometimes(schedule.between(1, 4), this::kill);
+    inSomeSeeds(60, 10, writers::write);
+    inSomeSeeds(50, 1, faults::loseSlot);
+    inSomeSeeds(60, 2, () -> breakTopic(Access.MISSING));
+    inSomeSeeds(40, 2, this::disconnect);
+    addFaultsOfServer();
   }
 
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */
@@ -220,10 +214,7 @@ final class CdcSimulation {
     inSomeSeeds(70, 5, this::kill);
     inSomeSeeds(25, 3, workers.onOne(MemoryWorker::interruptNextBatch));
     inSomeSeeds(40, 3, workers.onOne(each -> each.stop("it is restarted")));
-    inSomeSeeds(
-        40,
-        3,
-        schedule.noted("end the task's connections", workers.onOne(MemoryWorker::disconnect)));
+    inSomeSeeds(40, 3, this::disconnect);
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
@@ -235,45 +226,41 @@ final class CdcSimulation {
     inSomeSeeds(30, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
-    inSomeSeeds(40, 2, schedule.noted("crash the server", server::crash));
+    addFaultsOfServer();
+  }
+
+  private void addFaultsOfServer() {
+    inSomeSeeds(40, 2, () -> setBack(Setback.CRASH, server::crash));
     inSomeSeeds(20, 3, this::backUpOrRestore);
     inSomeSeeds(
         server.standby == MemoryServer.Standby.NONE ? 0 : 50,
         2,
-        () -> replaceServer("promote the standby", server::promoteStandby));
+        () -> setBack(Setback.PROMOTION, server::promoteStandby));
   }
 
-  /** The faults that keep a row from arriving through the slot, or from being settled. */
-  private void addFaultsOfStream() {
-    sometimes(15, writers::finishCommit);
+  /** The faults of the stream and the sequences, and those that keep a row from being settled. */
+  private void addFaultsOfReading() {
     sometimes(10, worker::runZombie);
-    if (schedule.chance(60)) {
+    if (schedule.chance(50)) {
       addFaults();
     } else {
-      inSomeSeeds(70, 3, this::kill);
+      inSomeSeeds(50, 3, this::kill);
     }
-    writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
-    writers.missedPercent = schedule.oneOf(List.of(0, 0, 0, 10));
-    // While a table is locked, the relay sends events without looking for missed rows.
-    inSomeSeeds(writers.missedPercent == 0 ? 30 : 0, 3, this::lockTable);
-    inSomeSeeds(50, 1, faults::loseSlot);
-    inSomeSeeds(40, 1, faults::advanceSlot);
-    inSomeSeeds(20, 1, faults::giveUpSlot);
-    inSomeSeeds(40, 2, faults::breakPublication);
-    inSomeSeeds(20, 2, faults::keepRows);
-    inSomeSeeds(50, 1, this::hinderStream);
-    sometimes(1, faults::freeStream);
-    inSomeSeeds(hasStandby ? 0 : 30, 2, worker::freeze);
-    inSomeSeeds(3, 1, writers::loadOldRow);
+    server.disturbedPercent = schedule.oneOf(List.of(0, 10, 40));
+    inSomeSeeds(30, 3, this::lockTable);
+    inSomeSeeds(30, 1, faults::loseSlot);
+    inSomeSeeds(30, 1, faults::advanceSlot);
+    inSomeSeeds(30, 1, faults::breakPublication);
+    inSomeSeeds(40, 1, faults::hinderStream);
+    inSomeSeeds(20, 2, schedule.noted("a trigger keeps the rows", () -> server.keepsRows = true));
+    inSomeSeeds(30, 10, writers::restartSequence);
+    inSomeSeeds(15, 2, writers::cacheSequence);
+    inSomeSeeds(hasStandby ? 0 : 20, 2, worker::freeze);
   }
 
-  /** Under exactly-once, an unknown error fails the task. */
-  private void hinderStream() {
-    faults.hinderStream(
-        schedule.oneOf(
-            config.requiresExactlyOnce()
-                ? List.of(Obstacle.STALL, Obstacle.OTHER_READER)
-                : List.of(Obstacle.STALL, Obstacle.OTHER_READER, Obstacle.UNKNOWN_ERROR)));
+  private void disconnect() {
+    schedule.note("end the task's connections");
+    workers.onOne(MemoryWorker::disconnect).run();
   }
 
   private void inSomeSeeds(int percent, int weight, Runnable fault) {
@@ -282,11 +269,12 @@ final class CdcSimulation {
     }
   }
 
-  private void replaceServer(String step, Runnable fault) {
+  private void setBack(Setback setback, Runnable fault) {
     fault.run();
-    backup = null;
-    schedule.note("%s: the WAL ends at %d, %s".formatted(step, server.flushedLsn(), server.slot()));
-    ledger.historyChanged();
+    backup = setback == Setback.CRASH ? backup : null;
+    schedule.note("%s: the WAL ends at %d".formatted(setback, server.flushedLsn()));
+    writers.reconnect();
+    ledger.setBack(setback);
   }
 
   private void backUpOrRestore() {
@@ -294,7 +282,7 @@ final class CdcSimulation {
     if (copy == null) {
       backup = server.backUp();
     } else {
-      replaceServer("restore a snapshot", () -> server.restore(copy));
+      setBack(Setback.RESTORE, () -> server.restore(copy));
     }
   }
 
@@ -326,6 +314,11 @@ final class CdcSimulation {
     server.locks.release().ifPresent(table -> schedule.note("unlock table " + table));
   }
 
+  private void repairTables() {
+    server.keepsRows = false;
+    writers.repairSequences();
+  }
+
   private String heartbeatTopic() {
     return new ConnectorModel(config.given()).heartbeatTopic();
   }
@@ -347,11 +340,6 @@ final class CdcSimulation {
   /** Between two calls of the task. */
   private void interleave() {
     ledger.checkNothingIsLost();
-    if (removesAfterProofPercent > 0
-        && schedule.steps().getLast().equals("check the proof")
-        && schedule.chance(removesAfterProofPercent)) {
-      writers.writeOnlyToWal();
-    }
     while (schedule.chance(interleavedPercent)) {
       step();
     }
@@ -370,13 +358,11 @@ final class CdcSimulation {
         step();
       }
       drain();
-      ledger.checkGaps();
-      server.backlogRows = Integer.MAX_VALUE;
       if (hasStandby) {
         checkTakeover();
       } else {
         checkDelays();
-        checkSweep();
+        checkLoadedRow();
       }
       return ledger;
     } catch (AssertionError | RuntimeException failure) {
@@ -393,32 +379,20 @@ final class CdcSimulation {
     }
   }
 
-  /** Runs only {@link DelayPhase#runBesideSlowStream}, and then delivers the rest. */
-  List<Integer> runBesideSlowStream() {
-    actions.clear();
-    actions.add(new Action(1, workers.onOne(MemoryWorker::acknowledge)));
-    server.backlogRows = 8;
-    List<Integer> returns =
-        new DelayPhase(schedule, server, broker, worker, writers, ledger).runBesideSlowStream();
-    faults.freeStream();
-    drain();
-    return returns;
-  }
-
   private void drain() {
     schedule.note("the faults and the writers stop");
-    removesAfterProofPercent = 0;
     workers.all().forEach(MemoryWorker::comeBack);
     releaseLock();
     repairTopics();
     addOnlyHealthyWork();
-    if (server.obstacle != Obstacle.NONE && !config.requiresExactlyOnce()) {
-      schedule.note("only the stream's obstacle stays");
+    if (server.obstacle != Obstacle.NONE || !server.isStreamable()) {
+      schedule.note("only the stream's faults stay");
       runUntil(() -> ledger.outstanding().isEmpty());
     }
-    faults.freeStream();
+    faults.repair();
+    server.disturbedPercent = 0;
     // Kafka cannot end a transaction that has a record for an unavailable partition.
-    if (parks && !config.requiresExactlyOnce() && schedule.chance(20)) {
+    if (parks && !ledger.isExactlyOnce && schedule.chance(20)) {
       drainBesideUnavailableTopic();
     }
     runUntil(this::isDrained);
@@ -428,16 +402,18 @@ final class CdcSimulation {
     actions.clear();
     actions.add(new Action(6, workers.onOne(MemoryWorker::runTaskThread)));
     Stream.<Runnable>of(
-            workers.onOne(MemoryWorker::transmit), workers.onOne(MemoryWorker::acknowledge))
+            workers.onOne(MemoryWorker::transmit),
+            workers.onOne(MemoryWorker::acknowledge),
+            workers.onOne(MemoryWorker::runBackgroundThread))
         .forEach(work -> actions.add(new Action(3, work)));
     Stream.<Runnable>of(
-            workers.onOne(MemoryWorker::runBackgroundThread),
             workers.onOne(MemoryWorker::flushOffsets),
             workers.onOne(MemoryWorker::watch),
             () -> server.replicate(8),
             operator::resolveEventThatNeedsIt,
             worker::deleteOffsetOfOtherHistory,
-            faults::repair,
+            this::repairTables,
+            server::flush,
             writers::finishCommit,
             writers::endTransaction)
         .forEach(work -> actions.add(new Action(1, work)));
@@ -449,13 +425,10 @@ final class CdcSimulation {
   /** Whether no row is left, and the relay streams its slot again. */
   private boolean isDrained() {
     return server.tables().areDrained()
-        && server.writers().isEmpty()
-        && server.isStreamable()
-        && server.slotReader() != null
-        && !ledger.awaitsSlot()
+        && server.writers.isEmpty()
+        && MemoryServer.OUTBOXES.stream().allMatch(each -> server.sequence(each.oid()).isOrdered())
+        && server.slotReader != null
         && server.reportedObstacle == null
-        && server.tables().baseline != null
-        && server.tables().baseline.position() != Baseline.INFINITE
         && ledger.outstanding().isEmpty();
   }
 
@@ -469,35 +442,31 @@ final class CdcSimulation {
   }
 
   private void checkDelays() {
-    List<Supplier<DelayPhase.Disruption>> disruptions = disruptions();
-    if (disruptions.isEmpty()) {
-      return;
-    }
     // These run between the calls of a poll. The phase itself schedules everything else.
     actions.clear();
     actions.add(new Action(1, workers.onOne(MemoryWorker::transmit)));
     actions.add(new Action(1, workers.onOne(MemoryWorker::acknowledge)));
     new DelayPhase(schedule, server, broker, worker, writers, ledger)
-        .run(schedule.oneOf(disruptions).get());
+        .run(schedule.oneOf(disruptions()).get());
     addOnlyHealthyWork();
     runUntil(this::isDrained);
   }
 
-  /**
-   * Lets the slot miss the last row. Only the sweep can find it, because no later row shows a gap,
-   * and no other fault makes the relay read the table.
-   */
-  private void checkSweep() {
-    writers.loadNewRow();
-    runUntil(this::isDrained);
+  /** Only the search of the closed positions, which is due every ten minutes, can find this row. */
+  private void checkLoadedRow() {
+    writers.loadRow();
+    schedule.blockFor(TimeUnit.MINUTES.toMillis(10));
+    runUntil(() -> ledger.outstanding().isEmpty());
   }
 
   /** The faults that must not delay other events in this seed's setup. */
   private List<Supplier<DelayPhase.Disruption>> disruptions() {
     List<Supplier<DelayPhase.Disruption>> disruptions = new ArrayList<>();
-    if (!config.requiresExactlyOnce()) { // a transaction cannot end beside a stalled partition
+    if (!ledger.isExactlyOnce) { // a transaction cannot end beside a stalled partition
       disruptions.add(() -> new StalledPartition(schedule, broker, worker, heartbeatTopic()));
     }
+    disruptions.add(() -> faults);
+    disruptions.add(() -> new SlowBacklog(schedule, writers));
     disruptions.add(() -> new LockedTable(schedule, server.locks));
     if (parks) { // otherwise an operator restarts a failed task
       disruptions.add(() -> new HinderedRestart(schedule, broker, worker, heartbeatTopic()));

@@ -1,263 +1,204 @@
 package org.outboxconnect.simulation;
 
 import java.util.List;
-import java.util.Optional;
-import org.apache.kafka.connect.source.SourceRecord;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
-import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.change.RunOffset;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Content;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Row;
+import org.outboxconnect.connect.internal.cdc.store.RunStore;
+import org.outboxconnect.postgresql.internal.Positions;
 
 /**
  * Mistakes that the simulation has to catch. Each changes one call between the relay and its store,
  * or one rule in the model of the SQL, which has the effect of removing one safeguard.
  */
 enum Defect {
-  NONE,
-  RELEASES_BEFORE_THE_SESSION_HAS_CAUGHT_UP,
-  TRUSTS_THE_OFFSET_OF_A_RESTORED_SERVER,
-  TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE,
-  CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE,
-  LEAVES_A_REPEATED_EVENT_IN_ITS_PLACE,
-  FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART,
-  NEVER_RETRIES_A_PARKED_EVENT,
-  HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE,
-  FORGETS_A_DISCARD,
-  CONFIRMS_WHAT_IT_HAS_ONLY_READ,
-  CONFIRMS_WITHOUT_A_RECORD_OF_IT("The baseline is void"),
-  CONFIRMS_ALTHOUGH_THE_CHECK_WAS_SKIPPED("although its check has been skipped"),
-  REPORTS_A_HEARTBEAT_AS_ACKNOWLEDGED_WHEN_IT_IS_WRITTEN("is reported as acknowledged"),
-  SETTLES_BY_THE_ID_ALONE("is settled too early"),
-  SETTLES_A_ROW_WHEN_IT_IS_READ("is settled too early"),
-  SETTLES_A_HELD_ROW("is settled too early"),
-  FORGETS_A_ROW_THAT_IS_NOT_VISIBLE_YET("The sweep has found"),
-  FORGETS_A_ROW_THAT_A_TRIGGER_KEEPS("The sweep has found"),
-  ADVANCES_THE_SLOT_PAST_UNSETTLED_ROWS("The sweep has found"),
-  LEAVES_THE_HELD_EVENTS_UNSORTED("has overtaken"),
-  KEEPS_THE_BASELINE_OF_A_MOVED_SLOT("The sweep has found"),
-  KEEPS_THE_BASELINE_OF_A_CHANGED_PUBLICATION("The sweep has found"),
-  OVERLOOKS_THE_OPEN_WRITERS("has overtaken"),
-  REPEATS_THE_ROWS_OF_THE_TABLE_FROM_THE_SLOT("is sent again"),
-  NEVER_LOOKS_UP_A_GAP("has overtaken"),
-  NEVER_SWEEPS("does not finish"),
-  SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT("before the standby has it"),
-  NEVER_CREATES_THE_SLOT("does not finish"),
+  NONE(""),
+
+  // The passes
+  FORGETS_THE_GAPS("has overtaken", "page"),
+  OVERLOOKS_THE_OPEN_WRITERS("has overtaken", "writers"),
+  LISTS_THE_WRITERS_BEFORE_THE_SEQUENCE("", "sequences", "writers"),
+  READS_THE_HORIZON_AFTER_THE_PASS("", "page"),
+  CLOSES_THE_HORIZON_BEYOND_A_FULL_PAGE("has overtaken", "page"),
+  COPIES_THE_UNSETTLED_ROWS_AFTER_THE_QUERY("is sent again", "page"),
+  SENDS_A_CHANGE_WITHOUT_A_PASS("before it is visible"),
+  SENDS_A_ROW_WITHOUT_A_FLUSH("before it is durable", "flush"),
+  SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT("before the standby has it", "isReplicated"),
+  IGNORES_A_RESTARTED_SEQUENCE(""),
+  IGNORES_A_CACHED_SEQUENCE(""),
+  NEVER_SEARCHES_THE_CLOSED_POSITIONS("loaded", "page"),
   NEVER_MOVES_A_ROW("has overtaken"),
-  DOES_NOT_SETTLE_A_MOVED_ROW("The sweep has found"),
-  TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE("The sweep has found"),
-  COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE,
-  SORTS_THE_HELD_EVENTS_BY_THEIR_FIRST_POSITIONS("has overtaken"),
-  TAKES_A_BASELINE_BESIDE_OPEN_WRITERS,
-  NEVER_BYPASSES_THE_SLOT("does not finish"),
-  RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE("is sent again"),
-  ADVANCES_THE_SLOT_WITHOUT_THE_PROOF("has skipped"),
-  ADVANCES_THE_SLOT_BESIDE_OPEN_WRITERS("has skipped"),
-  ADVANCES_THE_SLOT_TO_A_TARGET_AFTER_THE_PROOF("has skipped"),
-  TAKES_A_REMOVED_ROW_FOR_A_DELIVERED_ONE("has skipped");
+
+  // The slot
+  WAITS_FOR_THE_STREAM("beside a fault of the stream", "poll"),
+  NEVER_ADVANCES_THE_SLOT("retains the WAL", "advance"),
+  ADVANCES_THE_SLOT_BEYOND_THE_ROUND("The slot has passed", "advance"),
+  NEVER_CREATES_THE_SLOT("does not finish", "repair"),
+  REPORTS_A_ROUND_BEFORE_KAFKA_HAS_IT("is reported as acknowledged", "writeHeartbeat"),
+
+  // Settling
+  SETTLES_BY_THE_ID_ALONE("is settled too early"),
+  SETTLES_A_ROW_WHEN_IT_IS_READ("is settled too early", "page"),
+  FORGETS_A_ROW_THAT_A_TRIGGER_KEEPS("is sent again"),
+
+  // Held events
+  RELEASES_BEFORE_IT_HAS_CAUGHT_UP("has overtaken", "page", "writers"),
+  FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART("has overtaken", "aggregatesAfter"),
+  NEVER_RETRIES_A_PARKED_EVENT("does not finish", "failed"),
+  HOLDS_AN_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE("does not finish", "failed"),
+
+  // Exactly-once
+  RECORDS_NO_ROWS("arrived twice", "record"),
+  RECORDS_HELD_ROWS_LIKE_OTHERS("arrived twice", "record"),
+  SENDS_A_NUMBER_BEFORE_THE_STANDBY_HAS_IT("caused a gap", "record"),
+  NEVER_RESUMES("arrived twice", "resume"),
+  RESUMES_AFTER_A_WHOLE_BATCH("is settled too early"),
+  TRUSTS_AN_UNKNOWN_NUMBER("arrived twice", "resume"),
+  FORGETS_ROWS_BEFORE_THEY_ARE_SETTLED("arrived twice", "settle");
 
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
 
-  Defect() {
-    this("");
-  }
+  /** The methods whose calls it changes. A defect in the model of the SQL has none. */
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
+  private final List<String> methods;
 
-  Defect(String symptom) {
+  Defect(String symptom, String... methods) {
     this.symptom = symptom;
+    this.methods = List.of(methods);
   }
 
-  @SuppressWarnings("unchecked") // the arguments of the named methods
-  Object apply(StoreCalls.Call call) throws Throwable {
-    Object[] arguments = call.arguments();
-    switch (this) {
-      case FORGETS_A_DISCARD -> {
-        if (call.is(HeldStore.class, "discards")) {
-          return List.of();
-        }
-      }
-      case CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE, SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT -> {
-        if (call.is(SlotStore.class, "standbyBehind")) {
-          return Optional.empty();
-        }
-      }
-      case RELEASES_BEFORE_THE_SESSION_HAS_CAUGHT_UP -> {
-        if (call.is(SlotStore.class, "endOfWal")) {
-          return 0L;
-        }
-      }
-      case TRUSTS_THE_OFFSET_OF_A_RESTORED_SERVER -> {
-        if (call.is(SlotStore.class, "contains")) {
-          return true;
-        }
-      }
-      case TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE -> {
-        if (call.is(HeldStore.class, "lastSequence")) {
-          return Long.MAX_VALUE;
-        }
-      }
-      case LEAVES_A_REPEATED_EVENT_IN_ITS_PLACE -> {
-        if (call.is(HeldStore.class, "append")) {
-          Tables tables = ((MemoryHeldStore) call.target()).store().server.tables();
-          arguments[0] =
-              ((List<HeldStore.NewRow>) arguments[0])
-                  .stream().filter(row -> !tables.isHeld(row.id())).toList();
-        }
-      }
-      case FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART -> {
-        if (call.is(HeldStore.class, "aggregatesAfter")) {
-          return List.of();
-        }
-      }
-      case NEVER_RETRIES_A_PARKED_EVENT -> {
-        if (call.is(HeldStore.class, "parked")) {
-          return Optional.empty();
-        }
-      }
-      case HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE -> {
-        if (call.is(HeldStore.class, "failed")) {
-          return ((List<HeldStore.Failed>) call.proceed())
-              .stream()
-                  .map(each ->
-                      new HeldStore.Failed(each.sequence(), 0, each.reason(), each.attempts()))
-                  .toList();
-        }
-      }
-      case CONFIRMS_WHAT_IT_HAS_ONLY_READ -> {
-        if (call.is(ChangeStream.class, "poll")) {
-          List<SourceRecord> changes = (List<SourceRecord>) call.proceed();
-          for (SourceRecord change : changes) {
-            ((ChangeStream) call.target()).confirm(Position.of(change));
-          }
-          return changes;
-        }
-      }
-      case CONFIRMS_WITHOUT_A_RECORD_OF_IT -> {
-        if (call.is(SlotStore.class, "recordConfirmation")) {
-          return null;
-        }
-      }
-      case CONFIRMS_ALTHOUGH_THE_CHECK_WAS_SKIPPED -> {
-        if (call.is(CdcStore.class, "register")
-            && call.target() instanceof MemoryStore store
-            && store.isInPeriodicWork()) {
-          store.runUnlessLocked(store::register);
-          return MemoryStore.FINDINGS;
-        }
-      }
-      case REPORTS_A_HEARTBEAT_AS_ACKNOWLEDGED_WHEN_IT_IS_WRITTEN -> {
-        if (call.is(CdcStore.class, "writeHeartbeat")) {
-          arguments[1] = ((MemoryStore) call.target()).server.micros();
-        }
-      }
-      case SETTLES_A_ROW_WHEN_IT_IS_READ -> {
-        if (call.is(PendingStore.class, "read")) {
-          var page = (PendingStore.Page<PendingStore.Stored>) call.proceed();
-          ((MemoryPendingStore) call.target())
-              .server.update(tables ->
-                  page.rows().forEach(row -> tables.settle(row.key().id(), row.key().position())));
-          return page;
-        }
-      }
-      case ADVANCES_THE_SLOT_PAST_UNSETTLED_ROWS -> {
-        if (call.is(SlotStore.class, "contains") && (Boolean) call.proceed()) {
-          MemoryStore store = ((MemorySlotStore) call.target()).store();
-          long lsn = ((Position) arguments[0]).commitLsn();
-          store.slot().recordConfirmation(lsn);
-          store.server.confirm(lsn);
-          return true;
-        }
-      }
-      case LEAVES_THE_HELD_EVENTS_UNSORTED -> {
-        if (call.is(HeldStore.class, "sort")) {
-          return null;
-        }
-      }
-      case OVERLOOKS_THE_OPEN_WRITERS, ADVANCES_THE_SLOT_BESIDE_OPEN_WRITERS -> {
-        if (call.is(PendingStore.class, "writers")) {
-          return new PendingStore.Writers(
-              ((PendingStore.Writers) call.proceed()).lastPosition(), List.of(), false);
-        }
-      }
-      case REPEATS_THE_ROWS_OF_THE_TABLE_FROM_THE_SLOT -> {
-        if (call.is(PendingStore.class, "states")) {
-          return ((List<PendingStore.RowState>) call.proceed())
-              .stream().map(state -> PendingStore.RowState.IN_TABLE).toList();
-        }
-      }
-      case NEVER_LOOKS_UP_A_GAP, NEVER_SWEEPS -> {
-        if (call.is(PendingStore.class, "page")) {
-          Tables.StoredBaseline baseline =
-              ((MemoryPendingStore) call.target()).server.tables().baseline;
-          long until = (Long) arguments[2];
-          boolean isSweep = until == Long.MAX_VALUE;
-          if (baseline != null
-              && until > baseline.position()
-              && isSweep == (this == NEVER_SWEEPS)) {
-            return new PendingStore.Page<>(List.of(), until);
-          }
-        }
-      }
-      case TAKES_A_MOVED_ROW_FOR_A_MISSED_ONE -> {
-        if (call.is(PendingStore.class, "page")) {
-          var page = (PendingStore.Page<PendingStore.Row>) call.proceed();
-          return new PendingStore.Page<>(
-              page.rows().stream().map(Defect::namedByItsPosition).toList(), page.until());
-        } else if (call.is(PendingStore.class, "states")) {
-          Tables tables = ((MemoryPendingStore) call.target()).server.tables();
-          arguments[1] =
-              ((List<RowKey>) arguments[1]).stream().map(key -> firstKey(key, tables)).toList();
-        }
-      }
-      case NEVER_BYPASSES_THE_SLOT -> {
-        if (call.is(PendingStore.class, "mayBypassSlot")) {
-          return false;
-        }
-      }
-      case ADVANCES_THE_SLOT_WITHOUT_THE_PROOF -> {
-        if (call.is(PendingStore.class, "mayAdvanceSlot")) {
-          return true;
-        }
-      }
-      case ADVANCES_THE_SLOT_TO_A_TARGET_AFTER_THE_PROOF -> {
-        if (call.is(SlotStore.class, "advance")) {
-          MemorySlotStore slot = (MemorySlotStore) call.target();
-          long end = slot.flushedLsn();
-          slot.recordConfirmation(end);
-          arguments[0] = end;
-        }
-      }
-      case TAKES_A_REMOVED_ROW_FOR_A_DELIVERED_ONE -> {
-        if (call.is(PendingStore.class, "states")) {
-          return ((List<PendingStore.RowState>) call.proceed())
-              .stream()
-                  .map(state ->
-                      state == PendingStore.RowState.REMOVED ? PendingStore.RowState.GONE : state)
-                  .toList();
-        }
-      }
-      case NEVER_CREATES_THE_SLOT -> {
-        if (call.is(PendingStore.class, "repairSlot")) {
-          return false;
-        }
-      }
-      default -> {} // the others are in the model of the SQL functions
+  @SuppressWarnings("unchecked") // the arguments and results of the named methods
+  Object apply(StoreCalls.Call call, StoreCalls calls) throws Throwable {
+    if (!methods.contains(call.method().getName()) || call.is(HeldStore.class, "page")) {
+      return call.proceed();
+    } else if (call.is(PendingStore.class, "page")) {
+      return call.arguments()[2] == Content.ALL_EVENTS ? call.proceed() : pass(call, calls);
     }
-    return call.proceed();
+    Object[] arguments = call.arguments();
+    MemoryStore store = calls.store;
+    return switch (this) {
+      case OVERLOOKS_THE_OPEN_WRITERS -> Map.of();
+      case LISTS_THE_WRITERS_BEFORE_THE_SEQUENCE -> {
+        if (call.is(PendingStore.class, "writers")) {
+          yield calls.notes.get("writers");
+        }
+        calls.notes.put("writers", store.pendingRows().writers(MemoryServer.OUTBOXES));
+        calls.interleave();
+        yield call.proceed();
+      }
+      // The horizon stands still, so that the empty page of this defect loses no row.
+      case RELEASES_BEFORE_IT_HAS_CAUGHT_UP ->
+          Map.of(MemoryServer.FIRST, Set.of(Positions.PREPARED));
+      case SENDS_A_ROW_WITHOUT_A_FLUSH -> store.using().flushedLsn();
+      case SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT -> true;
+      case WAITS_FOR_THE_STREAM -> {
+        List<?> changes = (List<?>) call.proceed();
+        store.schedule.blockFor(changes.isEmpty() && store.server.slotReader != null ? 1_000 : 0);
+        yield changes;
+      }
+      case NEVER_ADVANCES_THE_SLOT, NEVER_CREATES_THE_SLOT -> null;
+      case ADVANCES_THE_SLOT_BEYOND_THE_ROUND -> call.proceedWith(0, store.server.flushedLsn());
+      case REPORTS_A_ROUND_BEFORE_KAFKA_HAS_IT -> call.proceedWith(1, store.server.micros());
+      case FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART -> List.of();
+      case NEVER_RETRIES_A_PARKED_EVENT, HOLDS_AN_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE ->
+          ((List<HeldStore.Failed>) call.proceed()).stream().map(this::misread).toList();
+      case RECORDS_NO_ROWS -> call.proceedWith(1, List.of());
+      case RECORDS_HELD_ROWS_LIKE_OTHERS ->
+          call.proceedWith(
+              1,
+              ((List<RunStore.Rows>) arguments[1])
+                  .stream()
+                      .map(rows -> new RunStore.Rows(rows.lastNumber(), false, rows.keys()))
+                      .toList());
+      case SENDS_A_NUMBER_BEFORE_THE_STANDBY_HAS_IT -> Math.min(0, (Long) call.proceed());
+      case NEVER_RESUMES ->
+          call.proceedWith(0, new RunOffset.Numbered(((RunOffset.Numbered) arguments[0]).run(), 0));
+      case TRUSTS_AN_UNKNOWN_NUMBER -> call.proceed() != null;
+      case FORGETS_ROWS_BEFORE_THEY_ARE_SETTLED -> {
+        List<RowKey> keys = (List<RowKey>) arguments[0];
+        store
+            .using()
+            .update(tables -> tables.runRows.removeIf(each -> keys.containsAll(each.rows().keys())));
+        calls.interleave();
+        yield call.proceed();
+      }
+      default -> throw new AssertionError(this);
+    };
   }
 
-  private static PendingStore.Row namedByItsPosition(PendingStore.Row row) {
-    RowKey key = new RowKey(row.key().outbox(), row.position(), row.key().id());
-    return new PendingStore.Row(key, row.position(), row.aggregatePrefix());
+  private HeldStore.Failed misread(HeldStore.Failed event) {
+    boolean retries = this != NEVER_RETRIES_A_PARKED_EVENT;
+    return new HeldStore.Failed(
+        event.key(),
+        retries ? 0 : event.aggregate(),
+        event.reason(),
+        event.attempts(),
+        retries && event.isFirst());
   }
 
-  /** The SQL also finds a row by its current position. */
-  private static RowKey firstKey(RowKey key, Tables tables) {
-    Tables.OutboxRow row = tables.outbox.get(key.id());
-    return row != null && row.position() == key.position()
-        ? new RowKey(key.outbox(), row.event().number(), key.id())
-        : key;
+  private Object pass(StoreCalls.Call call, StoreCalls calls) throws Throwable {
+    long outbox = ((Outbox) call.arguments()[0]).oid();
+    Positions.Scan scan = (Positions.Scan) call.arguments()[1];
+    MemoryServer server = calls.store.server;
+    if (this == FORGETS_THE_GAPS) {
+      return call.proceedWith(1, Positions.Scan.after(scan.after()[scan.after().length - 1]));
+    }
+    Page page = (Page) call.proceed();
+    Page empty = new Page(List.of(), new long[0], Long.MAX_VALUE, page.sequence());
+    return switch (this) {
+      case READS_THE_HORIZON_AFTER_THE_PASS -> {
+        calls.interleave();
+        long horizon = server.writers.isEmpty() ? server.sequence(outbox).lastDrawn() : 0;
+        yield closingUpTo(Math.min(horizon, page.until()), page);
+      }
+      case CLOSES_THE_HORIZON_BEYOND_A_FULL_PAGE -> closingUpTo(scan.horizon(), page);
+      case COPIES_THE_UNSETTLED_ROWS_AFTER_THE_QUERY -> {
+        calls.interleave();
+        List<Row> rows = page.rows().stream().map(row -> forgetIfSettled(row, server)).toList();
+        yield new Page(rows, page.seen(), page.until(), page.sequence());
+      }
+      case NEVER_SEARCHES_THE_CLOSED_POSITIONS ->
+          call.arguments()[2] == Content.WAITING_KEYS && page.seen().length > 0 && page.seen()[0] < 0
+              ? empty
+              : page;
+      case SETTLES_A_ROW_WHEN_IT_IS_READ -> {
+        server.update(tables -> page.rows().forEach(row -> server.settle(row.key(), tables)));
+        yield page;
+      }
+      case RELEASES_BEFORE_IT_HAS_CAUGHT_UP ->
+          outbox == MemoryServer.FIRST
+                  && calls.notes.put("has read", true) == null
+                  && !server.tables().held.isEmpty()
+              ? empty
+              : page;
+      default -> throw new AssertionError(this);
+    };
+  }
+
+  /** Makes the reader close the positions up to a horizon, as if it had seen a row at each. */
+  private static Page closingUpTo(long horizon, Page page) {
+    long[] seen =
+        LongStream.concat(LongStream.rangeClosed(1, horizon), LongStream.of(page.seen()))
+            .distinct()
+            .sorted()
+            .toArray();
+    return new Page(page.rows(), seen, page.until(), page.sequence());
+  }
+
+  /** Hides a row that was settled after the query from the reader's earlier copy. */
+  private static Row forgetIfSettled(Row row, MemoryServer server) {
+    RowKey key = row.key();
+    return server.tables().pending.containsKey(key)
+        ? row
+        : new Row(new RowKey(key.outbox(), key.position(), ""), row.firstPosition(), row.event());
   }
 }

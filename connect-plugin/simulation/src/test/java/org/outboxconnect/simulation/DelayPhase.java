@@ -6,16 +6,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.outboxconnect.connect.internal.cdc.store.Baseline;
 
 /**
  * Checks that a fault delays only what it affects. It runs on a relay that has delivered
  * everything. Services write steadily, every thread gets its turns, and one {@link Disruption}
- * lasts for a minute. Each event that the disruption does not excuse must arrive within 15 seconds.
+ * lasts for a minute. Each event that the disruption does not excuse must arrive in time.
  */
 final class DelayPhase {
 
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final int WARM_UP_SECONDS = 8;
   private static final int FAULT_SECONDS = 60;
   private static final long WRITE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
@@ -23,10 +21,33 @@ final class DelayPhase {
   /** Kafka assigns these keys to all partitions. They have one length, so sizes do not differ. */
   static final List<String> KEYS = List.of("k1", "k2", "k3", "k4", "k5", "k6");
 
+  /** One of this many events goes to the second outbox. */
+  private static final int SECOND_OUTBOX_EVENTS = 25;
+
+  /** How the threads get their turns, and how many seconds an event may then take. */
+  enum Pace {
+    /** Several turns of each thread come in a random order. */
+    UNEVEN(15),
+    /** No thread ever has to wait for its turn. */
+    PROMPT(1),
+    /** Over a second passes after each turn of the task. */
+    SLOW(15);
+
+    final int limitSeconds;
+
+    Pace(int limitSeconds) {
+      this.limitSeconds = limitSeconds;
+    }
+  }
+
   /** A fault of this phase. */
   interface Disruption {
 
     void begin();
+
+    default Pace pace() {
+      return Pace.UNEVEN;
+    }
 
     /** Whether the fault may delay this event. */
     boolean excuses(Event event);
@@ -49,6 +70,7 @@ final class DelayPhase {
   private final Map<Event, Long> committedNanos = new LinkedHashMap<>();
 
   private long nextWriteNanos;
+  private int written;
 
   DelayPhase(
       Schedule schedule,
@@ -66,7 +88,7 @@ final class DelayPhase {
   }
 
   void run(Disruption disruption) {
-    warmUp();
+    warmUp(disruption.pace() == Pace.UNEVEN ? Pace.UNEVEN : Pace.PROMPT);
     disruption.begin();
     long start = schedule.nanos();
     int largeAfterSeconds = broker.revealsLimits() ? schedule.between(1, 30) : Integer.MAX_VALUE;
@@ -76,38 +98,14 @@ final class DelayPhase {
         largeAfterSeconds = Integer.MAX_VALUE;
         write(schedule.oneOf(Writers.AGGREGATE_TYPES), schedule.oneOf(KEYS), Event.Payload.LARGE);
       }
-      round();
+      round(disruption.pace());
       checkDelays(disruption);
     }
     disruption.end();
   }
 
-  /**
-   * Lets the stream fall behind and catch up every 20 seconds, and returns the seconds at which the
-   * relay has returned from the table to the slot.
-   */
-  List<Integer> runBesideSlowStream() {
-    warmUp();
-    List<Integer> returns = new ArrayList<>();
-    long start = schedule.nanos();
-    for (int seconds = 0; seconds < 4 * FAULT_SECONDS; seconds = secondsSince(start)) {
-      server.obstacle =
-          seconds % 20 < 10 ? MemoryServer.Obstacle.STALL : MemoryServer.Obstacle.NONE;
-      boolean wasBypassed = isBypassed();
-      round();
-      if (wasBypassed && !isBypassed()) {
-        returns.add(secondsSince(start));
-      }
-    }
-    return returns;
-  }
-
-  private boolean isBypassed() {
-    return server.tables().baseline.position() == Baseline.INFINITE;
-  }
-
   /** Leaves a new task without any history, which has delivered to every topic. */
-  private void warmUp() {
+  private void warmUp(Pace pace) {
     schedule.note("the delay phase begins");
     broker.acceptAnyBatch();
     schedule.fillsBatches = true;
@@ -118,7 +116,7 @@ final class DelayPhase {
     while (secondsSince(start) < WARM_UP_SECONDS || !hasCaughtUp()) {
       Ledger.require(secondsSince(start) < 300, "A healthy relay does not catch up");
       worker.deleteOffsetOfOtherHistory(); // a restore that undid no event has not needed it yet
-      round();
+      round(pace);
     }
   }
 
@@ -131,11 +129,26 @@ final class DelayPhase {
     return (int) TimeUnit.NANOSECONDS.toSeconds(schedule.nanos() - startNanos);
   }
 
-  /** Gives each thread its turns, in a random order. */
-  private void round() {
+  /** Gives each thread its turns. */
+  private void round(Pace pace) {
     for (; nextWriteNanos <= schedule.nanos(); nextWriteNanos += WRITE_NANOS) {
       write(schedule.oneOf(Writers.AGGREGATE_TYPES), schedule.oneOf(KEYS), Event.Payload.VALID);
     }
+    if (pace == Pace.UNEVEN) {
+      runInRandomOrder();
+    } else {
+      server.replicate(1_000);
+      worker.runTaskThread();
+      worker.runBackgroundThreads();
+      runProducer();
+      worker.flushOffsets();
+      worker.runWatchers();
+      schedule.blockFor(pace == Pace.SLOW ? 1_100 : 1);
+    }
+    ledger.checkNothingIsLost();
+  }
+
+  private void runInRandomOrder() {
     List<Runnable> turns = new ArrayList<>();
     for (int turn = 0; turn < 4; turn++) {
       turns.add(worker::runTaskThread);
@@ -149,7 +162,6 @@ final class DelayPhase {
       turns.remove(schedule.between(0, turns.size() - 1)).run();
     }
     schedule.blockFor(100);
-    ledger.checkNothingIsLost();
   }
 
   private void runProducer() {
@@ -160,19 +172,22 @@ final class DelayPhase {
   }
 
   private void write(String type, String key, Event.Payload payload) {
-    committedNanos.put(writers.commit(type, key, payload), schedule.nanos());
+    long outbox = ++written % SECOND_OUTBOX_EVENTS == 0 ? MemoryServer.SECOND : MemoryServer.FIRST;
+    committedNanos.put(writers.commit(outbox, type, key, payload), schedule.nanos());
   }
 
   private void checkDelays(Disruption disruption) {
     committedNanos.keySet().removeIf(ledger::isDelivered);
+    int limit = disruption.pace().limitSeconds;
     committedNanos.entrySet().stream()
         .filter(waiting -> !disruption.excuses(waiting.getKey()))
         .min(Comparator.comparingLong(Map.Entry::getValue))
         .ifPresent(oldest ->
             Ledger.require(
-                schedule.nanos() - oldest.getValue() <= LIMIT_NANOS,
-                "%s has waited for more than 15 seconds beside %s",
+                schedule.nanos() - oldest.getValue() <= TimeUnit.SECONDS.toNanos(limit),
+                "%s has waited for more than %d s beside %s",
                 oldest.getKey(),
+                limit,
                 disruption));
   }
 }

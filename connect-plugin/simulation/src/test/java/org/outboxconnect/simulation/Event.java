@@ -2,21 +2,21 @@ package org.outboxconnect.simulation;
 
 import java.util.List;
 import java.util.UUID;
+import org.apache.kafka.connect.source.SourceRecord;
 
 /**
- * An event that a simulated service writes. Its number is also the first position of its row.
+ * An event that a simulated service writes.
  *
- * @param id identifies the event in the simulation
+ * @param number identifies the event in the simulation
  * @param rowId the ID that the service gives it, which an earlier event can have had
  */
 record Event(
-    String id, String rowId, String aggregateType, String aggregateId, Mode mode, Payload payload) {
-
-  enum Mode {
-    TRANSIENT,
-    RETAINED
-  }
-
+    int number,
+    long outbox,
+    String rowId,
+    String aggregateType,
+    String aggregateId,
+    Payload payload) {
   enum Payload {
     VALID("valid"),
     /** The broker refuses it, and nothing lets the task expect that. */
@@ -43,32 +43,37 @@ record Event(
 
   static final int GUARD_LIMIT = 4_096;
 
-  Event(int number, String aggregateType, String aggregateId, Mode mode, Payload payload) {
-    this(idOf(number), idOf(number), aggregateType, aggregateId, mode, payload);
+  /** Gives all event types one length, because the gate sends a larger event alone. */
+  private static final int FIRST_TYPE = 1_000_000;
+
+  Event(int number, long outbox, String aggregateType, String aggregateId, Payload payload) {
+    this(number, outbox, idOf(number), aggregateType, aggregateId, payload);
   }
 
   Event withRowId(String reused) {
-    return new Event(id, reused, aggregateType, aggregateId, mode, payload);
+    return new Event(number, outbox, reused, aggregateType, aggregateId, payload);
   }
 
   static String idOf(long number) {
     return new UUID(0, number).toString();
   }
 
-  int number() {
-    return numberOf(id);
+  /** Carries the number, because IDs and positions can be used again. */
+  String eventType() {
+    return "E" + (FIRST_TYPE + number);
   }
 
+  static int numberOf(SourceRecord record) {
+    return Integer.parseInt(((String) Wire.column(record, "event_type")).substring(1)) - FIRST_TYPE;
+  }
+
+  /** The order holds only within an outbox. */
   String aggregate() {
-    return aggregateType + "/" + aggregateId;
-  }
-
-  static int numberOf(String id) {
-    return (int) UUID.fromString(id).getLeastSignificantBits();
+    return outbox + ":" + aggregateType + "/" + aggregateId;
   }
 
   @Override
   public String toString() {
-    return "#%d (%s, %s, %s)".formatted(number(), aggregate(), mode, payload);
+    return "#" + number + " (" + aggregate() + ", " + payload + ")";
   }
 }

@@ -1,48 +1,66 @@
 package org.outboxconnect.simulation;
 
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.simulation.MemoryServer.Commit;
+import org.outboxconnect.simulation.MemoryServer.Standby;
 
 /** Knows what was committed and what Kafka has, and checks the guarantees against them. */
 final class Ledger {
+  /** Why a server has returned to an earlier state. */
+  enum Setback {
+    CRASH,
+    PROMOTION,
+    RESTORE
+  }
 
+  final boolean isExactlyOnce;
   private final MemoryServer server;
-  private final boolean isExactlyOnce;
-  private final Map<String, Event> everCommitted = new HashMap<>();
-  private final Map<Event, MemoryServer.Commit> commits = new HashMap<>();
+  private final Map<Integer, Event> everCommitted = new HashMap<>();
 
-  /** In the order of their commits, each with the LSN at which that starts. */
-  private final Map<Event, Long> undelivered = new LinkedHashMap<>();
+  /** The commits that nothing has undone. */
+  private final Map<Event, Commit> commits = new HashMap<>();
+
+  /** In the order of their commits. */
+  private final Set<Event> undelivered = new LinkedHashSet<>();
 
   private final Set<Event> delivered = new HashSet<>();
   private final Set<Event> discarded = new HashSet<>();
 
+  /** The number of the task that has last sent each event. */
+  private final Map<Event, Integer> senders = new HashMap<>();
+
+  /** The number of the latest task at each discard that nothing can have undone. */
+  private final Map<Event, Integer> discardedDuringTask = new HashMap<>();
+
   /** The known ordering exceptions apply to these. */
   private final Set<Event> mayBeOvertaken = new HashSet<>();
 
-  /** Exactly-once does not hide the duplicates of these. */
+  /** The relay has reported that exactly-once may not hold for these. */
   private final Set<Event> mayRepeat = new HashSet<>();
 
-  /** The number of the latest task at each discard that no restore can have undone. */
-  private final Map<String, Integer> discardedDuringTask = new HashMap<>();
-
-  /** An older history of the server can have undone the settling of these. */
+  /** A setback can have undone the settling of these. */
   private final Set<Event> mayBeSentAgain = new HashSet<>();
 
-  /** No query saw these for some time after their commits. */
+  /** No relay could have foreseen that these would be undone. */
+  private final Set<Event> mayBeUndone = new HashSet<>();
+
+  /** No pass could see these for some time after their commits. */
   private final Set<Event> shownLate = new HashSet<>();
 
-  /** The events without a row that Kafka lacks, each with the LSN at which its commit starts. */
-  private final Map<Event, Long> onlyInWal = new LinkedHashMap<>();
-
   private boolean hadZombie;
-  private boolean hasHistoryChanged;
+  private boolean mayHaveGap;
   private int tasks;
   private int duplicates;
+  private int streamed;
   private Tables checkedTables;
 
   Ledger(MemoryServer server, boolean isExactlyOnce) {
@@ -50,44 +68,28 @@ final class Ledger {
     this.isExactlyOnce = isExactlyOnce;
   }
 
-  void committed(MemoryServer.Commit commit) {
+  void committed(Commit commit) {
     for (MemoryServer.Change change : commit.changes()) {
-      everCommitted.put(change.event().id(), change.event());
+      everCommitted.put(change.event().number(), change.event());
       commits.put(change.event(), commit);
-      undelivered.put(change.event(), commit.startLsn());
+      undelivered.add(change.event());
     }
-  }
-
-  void committedOnlyToWal(MemoryServer.Commit commit) {
-    Event event = commit.changes().getFirst().event();
-    everCommitted.put(event.id(), event);
-    onlyInWal.put(event, commit.startLsn());
-  }
-
-  /** Whether an event without a row still has to arrive. A fault of the slot can lose it. */
-  boolean awaitsSlot() {
-    return !server.hadStreamFault && !discarded.containsAll(onlyInWal.keySet());
   }
 
   void shownLate(List<Event> events) {
     shownLate.addAll(events);
   }
 
-  private Event eventOf(String id) {
-    Event event = everCommitted.get(id);
-    require(event != null, "Event %s was never committed", id);
+  private Event eventOf(SourceRecord record) {
+    Event event = everCommitted.get(Event.numberOf(record));
+    require(event != null, "Event #%d was never committed", Event.numberOf(record));
     return event;
   }
 
-  /**
-   * @param wasHeldOnce false if the table and the slot have each supplied a held event
-   */
-  void discarded(String id, boolean wasHeldOnce) {
-    discarded.add(eventOf(id));
-    mayBeOvertaken.add(eventOf(id));
-    if (wasHeldOnce) {
-      discardedDuringTask.put(id, tasks);
-    }
+  void discarded(Event event) {
+    discarded.add(event);
+    mayBeOvertaken.add(event);
+    discardedDuringTask.put(event, tasks);
   }
 
   /** Returns the task's number. */
@@ -95,59 +97,71 @@ final class Ledger {
     return ++tasks;
   }
 
-  /** Only a task that ran during a discard may still send the event, in an automatic retry. */
-  void sent(String id, int task) {
-    require(
-        discardedDuringTask.getOrDefault(id, task) >= task,
-        "The discarded event #%d is sent",
-        Event.numberOf(id));
-    Event event = eventOf(id);
-    boolean isSettled = server.readFromTable.contains(event) && !server.tables().isPending(event);
-    require(
-        !isSettled || discarded.contains(event) || mayBeSentAgain.contains(event) || hadZombie,
-        "%s is sent again after the table has supplied it",
-        event);
-  }
-
   /** A frozen task can later send what its successor has sent too. */
   void taskFroze() {
     hadZombie = true;
   }
 
-  /** Kafka has refused an event while later ones were in flight. */
-  void refusedUnexpectedly(String id) {
-    mayBeOvertaken.add(eventOf(id));
+  void sent(SourceRecord record, int task) {
+    Event event = eventOf(record);
+    streamed += Wire.isFromStream(record) ? 1 : 0;
+    // Only a task that ran during a discard may still send the event.
+    require(
+        discardedDuringTask.getOrDefault(event, task) >= task, "The discarded %s is sent", event);
+    require(
+        !Objects.equals(senders.put(event, task), task)
+            || mayBeSentAgain.contains(event)
+            || hadZombie,
+        "%s is sent again by the same task",
+        event);
+    Commit commit = commits.get(event);
+    if (commit == null) {
+      require(mayBeUndone.contains(event), "%s is sent although its commit was undone", event);
+      return;
+    }
+    require(!server.invisible.contains(commit.startLsn()), "%s is sent before it is visible", event);
+    require(commit.endLsn() <= server.flushedLsn(), "%s is sent before it is durable", event);
+    require(
+        mayOutrunStandby() || server.isOnStandby(commit.endLsn()),
+        "%s is sent before the standby has it",
+        event);
   }
 
-  /** Call it after the server was replaced with an older copy. */
-  void historyChanged() {
-    hasHistoryChanged = true;
+  /** The stream's events do not wait for such a standby, unless their numbers are recorded. */
+  private boolean mayOutrunStandby() {
+    return server.standby == Standby.ASYNCHRONOUS && !isExactlyOnce;
+  }
+
+  /** Kafka has refused an event while later ones were in flight. */
+  void refusedUnexpectedly(SourceRecord record) {
+    mayBeOvertaken.add(eventOf(record));
+  }
+
+  /** Call it after the server has returned to an earlier state. */
+  void setBack(Setback setback) {
+    mayHaveGap |= setback == Setback.RESTORE || (setback == Setback.PROMOTION && !isExactlyOnce);
     discardedDuringTask.clear();
     mayBeSentAgain.addAll(everCommitted.values());
-    mayRepeat.addAll(everCommitted.values());
-    undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
+    if (setback == Setback.RESTORE || (setback == Setback.PROMOTION && mayOutrunStandby())) {
+      mayBeUndone.addAll(everCommitted.values());
+    }
+    commits.values().removeIf(commit -> commit.endLsn() > server.flushedLsn());
+    undelivered.retainAll(commits.keySet());
   }
 
-  void offsetsDeleted() {
+  void gapReported() {
+    require(mayHaveGap, "Nothing may have caused a gap");
     mayRepeat.addAll(everCommitted.values());
   }
 
-  void delivered(String id) {
-    Event event = eventOf(id);
-    onlyInWal.remove(event);
+  void delivered(SourceRecord record) {
+    Event event = eventOf(record);
     if (!delivered.add(event)) {
       duplicates++;
       require(
-          !isExactlyOnce || mayRepeat.contains(event) || server.readFromTable.contains(event),
-          "%s arrived twice under exactly-once",
-          event);
-    } else if (undelivered.containsKey(event)) {
-      require(
-          server.standby != MemoryServer.Standby.AHEAD_OF_READER
-              || !server.isStandbyBehind(undelivered.get(event) + 1),
-          "%s has arrived before the standby has it",
-          event);
-      undelivered.keySet().stream()
+          !isExactlyOnce || mayRepeat.contains(event), "%s arrived twice under exactly-once", event);
+    } else if (undelivered.contains(event)) {
+      undelivered.stream()
           .takeWhile(earlier -> !earlier.equals(event))
           .filter(earlier -> earlier.aggregate().equals(event.aggregate()))
           .forEach(earlier ->
@@ -162,46 +176,38 @@ final class Ledger {
       return;
     }
     checkedTables = server.tables();
-    if (isExactlyOnce) {
-      checkedTables.held.values().forEach(row -> mayRepeat.add(eventOf(row.eventId())));
-    }
-    if (awaitsSlot()) {
-      onlyInWal.forEach((event, lsn) ->
-          require(
-              lsn >= server.slot().confirmedLsn()
-                  || checkedTables.isHeld(event.id())
-                  || discarded.contains(event),
-              "The slot has skipped %s, which has no row",
-              event));
-    }
-    for (Event event : outstanding()) {
-      require(checkedTables.isPending(event), "The row of %s is settled too early", event);
+    BitSet pending = new BitSet();
+    checkedTables.pending.forEach((key, row) ->
+        pending.set(row.event().number(), !checkedTables.unsettled.contains(key)));
+    for (Event event : undelivered) {
+      if (!pending.get(event.number())) {
+        require(discarded.contains(event), "The row of %s is settled too early", event);
+      }
     }
   }
 
   /** What still has to arrive. */
   List<Event> outstanding() {
-    return undelivered.keySet().stream().filter(event -> !discarded.contains(event)).toList();
+    return undelivered.stream().filter(event -> !discarded.contains(event)).toList();
   }
 
-  /** Each event that was committed before a heartbeat's acknowledged time is delivered or held. */
   void checkAcknowledgedTime(long micros) {
-    for (Event event : server.hasMissedRows ? List.<Event>of() : outstanding()) {
+    requireDeliveredOrHeld(commit -> commit.micros() < micros, "%s is reported as acknowledged");
+  }
+
+  void checkSlotPosition(long lsn) {
+    requireDeliveredOrHeld(commit -> commit.endLsn() <= lsn, "The slot has passed %s");
+  }
+
+  private void requireDeliveredOrHeld(Predicate<Commit> isPassed, String format) {
+    for (Event event : outstanding()) {
       require(
-          commits.get(event).micros() >= micros
+          !isPassed.test(commits.get(event))
               || shownLate.contains(event)
-              || server.tables().isHeld(event.id()),
-          "%s is reported as acknowledged",
+              || server.tables().isHeld(event),
+          format,
           event);
     }
-  }
-
-  /** Only a restore or a promotion may cause a possible gap. */
-  void checkGaps() {
-    require(
-        hasHistoryChanged || server.gapReasons.isEmpty(),
-        "Nothing has caused the gaps %s",
-        server.gapReasons);
   }
 
   boolean isDelivered(Event event) {
@@ -214,6 +220,11 @@ final class Ledger {
 
   int duplicates() {
     return duplicates;
+  }
+
+  /** How many of the sent events had their content from the stream. */
+  int streamedEvents() {
+    return streamed;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path

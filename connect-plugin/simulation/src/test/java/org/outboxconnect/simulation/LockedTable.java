@@ -3,7 +3,7 @@ package org.outboxconnect.simulation;
 import java.util.List;
 import org.outboxconnect.simulation.TableLocks.Table;
 
-/** A table that only periodic work needs is locked, which may delay no event. */
+/** A table is locked, which may delay only the events that it contains. */
 final class LockedTable implements DelayPhase.Disruption {
 
   private final Schedule schedule;
@@ -15,7 +15,7 @@ final class LockedTable implements DelayPhase.Disruption {
     this.schedule = schedule;
     this.locks = locks;
     this.table =
-        schedule.oneOf(List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SLOTS, Table.BASELINES));
+        schedule.oneOf(List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SECOND_OUTBOX));
   }
 
   @Override
@@ -27,7 +27,7 @@ final class LockedTable implements DelayPhase.Disruption {
 
   @Override
   public boolean excuses(Event event) {
-    return false;
+    return table == Table.of(event.outbox());
   }
 
   @Override

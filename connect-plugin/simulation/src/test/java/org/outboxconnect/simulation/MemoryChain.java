@@ -4,7 +4,6 @@ import java.util.HashSet;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 
 /** A worker's SMTs and converters. */
@@ -47,7 +46,7 @@ final class MemoryChain {
   }
 
   private static Object idOf(SourceRecord record) {
-    return ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "id");
+    return Wire.column(record, "id");
   }
 
   void set(Outage next) {
@@ -58,9 +57,8 @@ final class MemoryChain {
     if (ChangeEvents.isHeartbeat(record)) {
       return outage != Outage.OF_CONVERTER;
     }
-    Object row = ChangeInspector.field(record.value(), "after");
     return outage == Outage.NONE
-        && !Event.Payload.FAILS_IN_CHAIN.json.equals(ChangeInspector.field(row, "payload"));
+        && !Event.Payload.FAILS_IN_CHAIN.json.equals(Wire.column(record, "payload"));
   }
 
   Diagnosis diagnose(SourceRecord record) {

@@ -2,264 +2,141 @@ package org.outboxconnect.simulation;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.LongStream;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
-import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
-import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.postgresql.internal.Positions;
 import org.outboxconnect.simulation.TableLocks.Table;
 
 /** The pending rows of a {@link MemoryServer}. */
-final class MemoryPendingStore implements PendingStore {
-
-  final MemoryServer server;
-
-  private final MemoryStore store;
-  private final ChangeEvents events;
-  private ChangeEvents.Table table;
-
-  MemoryPendingStore(MemoryStore store) {
-    this.store = store;
-    this.server = store.server;
-    this.events = new ChangeEvents(store.config);
-  }
+record MemoryPendingStore(MemoryStore store) implements PendingStore {
+  private static final int FULL_PAGE_ROWS = 8;
 
   @Override
   public void becomeReader() throws SQLException {
-    if (server.tableReader != null
-        && server.tableReader.isOpen()
-        && !server.tableReader.equals(store)) {
-      throw new SQLException("Another task reads the outbox", "55006");
+    MemoryServer server = store.using();
+    if (server.tableReader != null && server.tableReader.isOpen()) {
+      throw new SQLException("Another task reads the outboxes", "55006");
     }
     server.tableReader = store;
   }
 
   @Override
-  public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
-    store.using(Table.REGISTRY);
-    becomeReader();
-    boolean isUsable = server.isStreamable();
-    Ledger.require(
-        trustsSlot || !store.hasRegistered() || !isValid() || server.hasMissedRows,
-        "The sweep has found a row although the slot is healthy");
-    Ledger.require(
-        server.tables().baseline == null || isValid() || server.hadStreamFault,
-        "The baseline is void although nothing has happened to the slot");
-    if (!isUsable || !trustsSlot) {
-      replace(null);
-    } else if (!isValid() && !isKeptByDefect()) {
-      boolean hasWriters =
-          !server.writers().isEmpty()
-              && server.defect != Defect.TAKES_A_BASELINE_BESIDE_OPEN_WRITERS;
-      replace(
-          new Tables.StoredBaseline(
-              hasWriters ? Baseline.INFINITE : server.lastPosition,
-              server.tables().publicationVersion,
-              server.slot().confirmedLsn()));
-    }
-    Tables.StoredBaseline stored = server.tables().baseline;
-    long position = stored == null ? Baseline.INFINITE : stored.position();
-    return List.of(new Baseline(MemoryServer.OUTBOX, position));
-  }
-
-  private boolean isValid() {
-    Tables.StoredBaseline stored = server.tables().baseline;
-    return stored != null
-        && server.slot() != null
-        && stored.confirmedLsn() >= server.slot().confirmedLsn()
-        && stored.publicationVersion() == server.tables().publicationVersion;
-  }
-
-  /** Makes the stored baseline valid again, if the planted defect overlooks what has changed. */
-  private boolean isKeptByDefect() {
-    Tables.StoredBaseline stored = server.tables().baseline;
-    long version = server.tables().publicationVersion;
-    Defect overlooking =
-        stored != null && stored.publicationVersion() == version
-            ? Defect.KEEPS_THE_BASELINE_OF_A_MOVED_SLOT
-            : Defect.KEEPS_THE_BASELINE_OF_A_CHANGED_PUBLICATION;
-    if (stored == null || server.defect != overlooking) {
-      return false;
-    }
-    replace(new Tables.StoredBaseline(stored.position(), version, server.slot().confirmedLsn()));
-    return true;
-  }
-
-  private void replace(Tables.StoredBaseline baseline) {
-    if (!Objects.equals(baseline, server.tables().baseline)) {
-      server.update(tables -> tables.baseline = baseline);
-      store.schedule.note("baseline " + baseline);
-    }
+  public void convert(Position offset) {
+    throw new AssertionError("No earlier release has used this slot");
   }
 
   @Override
-  public boolean mayBypassSlot() throws SQLException {
-    store.using(Table.REGISTRY);
-    return true;
+  public Map<Long, Sequence> sequences(List<Outbox> outboxes) throws SQLException {
+    MemoryServer server = store.using();
+    return outboxes.stream().collect(Collectors.toMap(Outbox::oid, each -> sequence(server, each)));
+  }
+
+  private static Sequence sequence(MemoryServer server, Outbox outbox) {
+    Sequence real = server.sequence(outbox.oid());
+    return new Sequence(
+        real.lastDrawn(),
+        server.defect == Defect.IGNORES_A_RESTARTED_SEQUENCE ? 0 : real.basis(),
+        real.isOrdered() || server.defect == Defect.IGNORES_A_CACHED_SEQUENCE);
   }
 
   @Override
-  public boolean hasBacklog() throws SQLException {
-    return store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
-            .filter(row -> !server.invisible.containsKey(row.commitLsn()) && isWaiting(row.event()))
-            .count()
-        >= server.backlogRows;
-  }
-
-  @Override
-  public boolean mayAdvanceSlot() throws SQLException {
-    store.using(Table.REGISTRY, Table.SLOTS);
-    store.schedule.note("check the proof");
-    return server.slot() != null
-        && server
-            .visibleRemovedRows()
-            .allMatch(row -> row.commitLsn() < server.slot().confirmedLsn());
-  }
-
-  @Override
-  public void bypassSlot(boolean isOn) throws SQLException {
-    Tables.StoredBaseline stored = store.using(Table.REGISTRY, Table.BASELINES).tables().baseline;
-    if (stored != null && isOn != (stored.position() == Baseline.INFINITE)) {
-      store.schedule.note(isOn ? "switch to the table" : "switch to the slot");
-      long highest =
-          server.defect == Defect.RETURNS_TO_THE_SLOT_AT_THE_FIRST_BASELINE
-              ? 0
-              : server.lastPosition;
-      replace(
-          new Tables.StoredBaseline(
-              isOn ? Baseline.INFINITE : highest,
-              stored.publicationVersion(),
-              stored.confirmedLsn()));
+  public Map<Long, Set<String>> writers(List<Outbox> outboxes) throws SQLException {
+    Map<Long, Set<String>> names = new HashMap<>();
+    for (MemoryServer.Transaction writer : store.using().writers) {
+      for (Outbox outbox : outboxes) {
+        if (writer.hasLocked(outbox.oid())) {
+          names.computeIfAbsent(outbox.oid(), first -> new HashSet<>()).add(writer.name);
+        }
+      }
     }
+    return names;
   }
 
   /** The highest position that the SQL can have stored. */
   @Override
-  public long heldUntil(OutboxName outbox) throws SQLException {
-    Tables tables = store.using(Table.REGISTRY).tables();
-    return !server.writers().isEmpty() || tables.held.isEmpty()
-        ? Long.MIN_VALUE
-        : tables.outbox.values().stream()
-            .filter(row -> isWaiting(row.event()))
-            .mapToLong(row -> row.position() - 1)
-            .reduce(server.lastPosition, Math::min);
+  public long heldUntil(Outbox outbox) throws SQLException {
+    MemoryServer server = store.using(Table.REGISTRY, Table.HELD, Table.of(outbox.oid()));
+    Tables tables = server.tables();
+    Sequence sequence = server.sequence(outbox.oid());
+    if (!server.writers.isEmpty()
+        || !sequence.isOrdered()
+        || tables.held.keySet().stream().noneMatch(key -> key.outbox() == outbox.oid())) {
+      return Long.MIN_VALUE;
+    }
+    return tables.pending.keySet().stream()
+        .filter(key -> key.outbox() == outbox.oid() && tables.isWaiting(key))
+        .mapToLong(key -> key.position() - 1)
+        .reduce(sequence.lastDrawn(), Math::min);
   }
 
   @Override
-  public Writers writers(OutboxName outbox) throws SQLException {
-    store.using(Table.REGISTRY);
-    return new Writers(
-        server.lastPosition,
-        server.writers().stream().map(MemoryServer.Transaction::asWriter).toList(),
-        false);
-  }
-
-  @Override
-  public Snapshot snapshot() throws SQLException {
-    return store.connected().snapshot();
-  }
-
-  @Override
-  public Page<Row> page(OutboxName outbox, long after, long until, long[] skipped)
-      throws SQLException {
-    List<Tables.OutboxRow> examined =
-        store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
-            .filter(row -> !server.invisible.containsKey(row.commitLsn()))
-            .filter(row -> row.position() > after && row.position() <= until)
-            .sorted(Comparator.comparingLong(Tables.OutboxRow::position))
-            .limit(store.pageRows)
+  public Page page(Outbox outbox, Positions.Scan scan, Content content) throws SQLException {
+    MemoryServer server = store.using(Table.HELD, Table.of(outbox.oid()));
+    Tables tables = server.tables();
+    boolean seesAll =
+        content == Content.WAITING_KEYS && server.defect == Defect.SENDS_A_CHANGE_WITHOUT_A_PASS;
+    int pageRows = store.schedule.fillsBatches ? FULL_PAGE_ROWS : store.pageRows;
+    List<RowKey> found = new ArrayList<>();
+    long until = Long.MAX_VALUE;
+    for (var row : tables.pending.entrySet()) {
+      RowKey key = row.getKey();
+      if (key.outbox() == outbox.oid()
+          && covers(scan, key.position())
+          && (seesAll || !server.invisible.contains(row.getValue().commitLsn()))) {
+        if (found.size() == pageRows) {
+          until = key.position() - 1;
+          break;
+        }
+        found.add(key);
+      }
+    }
+    List<Row> rows =
+        found.stream()
+            .filter(key -> content == Content.ALL_EVENTS || tables.isWaiting(key))
+            .map(key -> rowOf(key, tables.pending.get(key), content))
             .toList();
-    return new Page<>(
-        examined.stream()
-            .filter(row -> LongStream.of(skipped).noneMatch(known -> known == row.position()))
-            .filter(row -> isWaiting(row.event()))
-            .map(row -> new Row(keyOf(row.event()), row.position(), row.event().aggregateId()))
-            .toList(),
-        examined.size() < store.pageRows ? until : examined.getLast().position());
-  }
-
-  private boolean isWaiting(Event event) {
-    return !server.tables().isHeld(event.id())
-        && !server.tables().unsettled.containsKey(keyOf(event));
-  }
-
-  private static RowKey keyOf(Event event) {
-    return new RowKey(MemoryServer.OUTBOX.plainName(), event.number(), event.rowId());
-  }
-
-  @Override
-  public List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException {
-    store.using(Table.REGISTRY, Table.HELD);
-    return keys.stream().map(this::stateOf).toList();
-  }
-
-  private RowState stateOf(RowKey key) {
-    if (server.visibleRemovedRows().anyMatch(row -> keyOf(row.event()).equals(key))) {
-      return RowState.REMOVED;
-    }
-    boolean isMarked = key.position() > 0 && server.tables().marked.get((int) key.position());
-    return server
-        .visibleRow(key)
-        .map(this::stateOf)
-        .orElse(isMarked ? RowState.DONE : RowState.GONE);
-  }
-
-  private RowState stateOf(Event event) {
-    if (isWaiting(event)) {
-      return isSuppliedByTable(event) ? RowState.IN_TABLE : RowState.IN_SLOT;
-    }
-    return server.tables().isHeld(event.id()) && !isSuppliedByTable(event)
-        ? RowState.HELD_FROM_SLOT
-        : RowState.DONE;
-  }
-
-  private boolean isSuppliedByTable(Event event) {
-    Tables.StoredBaseline baseline = server.tables().baseline;
-    long position =
-        server.defect == Defect.COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE
-            ? event.number()
-            : server.tables().outbox.get(event.rowId()).position();
-    return baseline == null || position <= baseline.position();
-  }
-
-  @Override
-  public long flush(OutboxName outbox) throws SQLException {
-    return store.connected().flushedLsn();
-  }
-
-  @Override
-  public Page<Stored> read(
-      OutboxName outbox, long after, long until, long[] skipped, Position offset)
-      throws SQLException {
-    Page<Row> page = page(outbox, after, until, skipped);
-    table = table == null ? Wire.outbox(events) : table;
-    List<Stored> rows = new ArrayList<>();
-    for (Row row : page.rows()) {
-      Event event = server.visibleRow(row.key()).orElseThrow();
-      server.readFromTable.add(event);
-      rows.add(
-          new Stored(
-              events.storedRow(table, Wire.columnsOf(event), offset, CdcEvent.Source.TABLE),
-              row.position()));
-    }
     if (!rows.isEmpty()) {
       store.schedule.note(
-          "read " + rows.stream().map(row -> row.key().position()).toList() + " from the table");
+          "read " + content + " " + Wire.namesOf(rows.stream().map(Row::key).toList()));
     }
-    return new Page<>(rows, page.until());
+    long[] seen = found.stream().mapToLong(RowKey::position).toArray();
+    return new Page(rows, seen, until, sequence(server, outbox));
+  }
+
+  private static boolean covers(Positions.Scan scan, long position) {
+    for (int i = 0; i < scan.after().length; i++) {
+      if (position > scan.after()[i] && position <= scan.until()[i]) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Row rowOf(RowKey key, Tables.OutboxRow row, Content content) {
+    CdcEvent event = content == Content.WAITING_KEYS ? null : store.wire.eventOf(key, row);
+    return new Row(key, row.firstPosition(), event);
   }
 
   @Override
-  public boolean repairSlot() throws SQLException {
-    if (store.connected().tables().isPublished && !server.tables().isDropped) {
-      server.beginCreatingSlot();
+  public long flush() throws SQLException {
+    if (!store.using().isFlushed()) {
+      store.using(Table.SLOTS).flush();
     }
-    return false; // The slot appears at a later step, and the session's next check finds it.
+    return store.server.flushedLsn();
+  }
+
+  @Override
+  public boolean isReplicated(long lsn) throws SQLException {
+    return store.using().isOnStandby(lsn)
+        || store.server.standby == MemoryServer.Standby.SYNCHRONOUS;
   }
 }

@@ -2,6 +2,7 @@ package org.outboxconnect.simulation;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -98,25 +99,16 @@ final class MemoryProducer {
   }
 
   void send(SourceRecord record) {
-    Object key =
-        ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "aggregate_id");
-    records.add(new Sent(record, broker.partitionOf(inspector.topic(record), (String) key)));
-    schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
+    String key = (String) Wire.column(record, "aggregate_id");
+    records.add(new Sent(record, broker.partitionOf(inspector.topic(record), key)));
+    schedule.note("send " + nameOf(record));
     if (!ChangeEvents.isHeartbeat(record)) {
-      ledger.sent(idOf(record), taskNumber);
+      ledger.sent(record, taskNumber);
     }
   }
 
   String nameOf(SourceRecord record) {
-    return ChangeEvents.isHeartbeat(record) ? "heartbeat" : "#" + Event.numberOf(idOf(record));
-  }
-
-  /** A row's ID can be reused, so its position identifies the event. */
-  private String idOf(SourceRecord record) {
-    return ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "position")
-            instanceof Long position
-        ? Event.idOf(position)
-        : inspector.eventId(record);
+    return ChangeEvents.isHeartbeat(record) ? "heartbeat" : "#" + Event.numberOf(record);
   }
 
   boolean hasFailed() {
@@ -173,9 +165,7 @@ final class MemoryProducer {
   }
 
   private void append(Sent sent) {
-    Object payload =
-        ChangeInspector.field(ChangeInspector.field(sent.record.value(), "after"), "payload");
-    Optional<Exception> refusal = broker.refusal(sent.topic, payload);
+    Optional<Exception> refusal = broker.refusal(sent.topic, Wire.column(sent.record, "payload"));
     if (refusal.isEmpty()) {
       sent.state = State.APPENDED;
       if (!isTransactional) {
@@ -191,14 +181,14 @@ final class MemoryProducer {
         !(refusal.get() instanceof RecordTooLargeException)
             && !ChangeEvents.isHeartbeat(sent.record);
     if (isUnpredictable && !isTransactional && !task.isAlone(sent.record)) {
-      ledger.refusedUnexpectedly(idOf(sent.record));
+      ledger.refusedUnexpectedly(sent.record);
     }
   }
 
   private void publish(Sent sent) {
     if (!ChangeEvents.isHeartbeat(sent.record)) {
       schedule.note("deliver " + nameOf(sent.record));
-      ledger.delivered(idOf(sent.record));
+      ledger.delivered(sent.record);
     }
   }
 
@@ -227,11 +217,11 @@ final class MemoryProducer {
 
   /** The offset up to which every record is acknowledged, if that has advanced. */
   Optional<Position> takeOffset() {
-    Position offset = null;
+    SourceRecord last = null;
     while (!records.isEmpty() && records.getFirst().state == State.ACKNOWLEDGED) {
-      offset = Position.of(records.removeFirst().record);
+      last = records.removeFirst().record;
     }
-    return Optional.ofNullable(offset);
+    return Optional.ofNullable(last).map(record -> Position.of(new HashMap<>(record.sourceOffset())));
   }
 
   /** Makes the records visible if all are appended, and returns the transaction's offset. */

@@ -1,57 +1,65 @@
 package org.outboxconnect.simulation;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.outboxconnect.connect.internal.cdc.change.OutboxName;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
-import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Sequence;
 
-/** PostgreSQL in memory: a WAL, the tables, one slot, and optionally a standby. */
+/** PostgreSQL in memory: a WAL, two outboxes, one slot, and optionally a standby. */
 final class MemoryServer {
+  static final long FIRST = 1;
+  static final long SECOND = 2;
+  static final List<Outbox> OUTBOXES =
+      List.of(
+          new Outbox(FIRST, "public", "public", "outbox", "true"),
+          new Outbox(SECOND, "public", "public", "second", "true"));
 
   private static final long RECORD_BYTES = 8;
-  static final OutboxName OUTBOX = new OutboxName("public", "public", "outbox");
+  private static final int CACHED_VALUES = 5;
 
   /**
    * A record of the WAL that a slot decodes.
    *
    * @param event null for a heartbeat
-   * @param relation null if the slot leaves the change out
    */
-  record Change(long lsn, Event event, Wire.Relation relation) {}
+  record Change(long lsn, Event event, long position, Publication publication) {}
 
   /** A committed transaction. A slot has it until it is confirmed beyond {@code startLsn}. */
   record Commit(
-      long id, long micros, long startLsn, long endLsn, List<Change> changes, Tables tables) {
-
-    boolean hasIdentityOf(Position position) {
-      return id == position.transactionId() && micros == position.commitMicros();
-    }
-  }
-
-  record SlotState(long confirmedLsn) {}
+      long micros,
+      long startLsn,
+      long endLsn,
+      List<Change> changes,
+      Tables tables,
+      Map<Long, Sequence> sequences) {}
 
   /** A copy of the server's files. Its slot is null if it has none. */
-  record Copy(List<Commit> commits, SlotState slot) {}
+  record Copy(List<Commit> commits, Long slot) {}
 
   enum Standby {
     NONE,
-    /** It takes the slot over, but the slot's reader can be ahead of it. */
+    /** It takes the slot over, but the stream can be ahead of it. */
     ASYNCHRONOUS,
     /** As with {@code synchronized_standby_slots}. */
-    AHEAD_OF_READER
+    AHEAD_OF_STREAM,
+    /** A commit is streamed at once, but stays invisible until this standby has it. */
+    SYNCHRONOUS
+  }
+
+  /** What the publication has of the outboxes. */
+  enum Publication {
+    EVERYTHING,
+    SOME_COLUMNS,
+    NOTHING
   }
 
   /** What keeps a valid slot from delivering. */
@@ -63,162 +71,125 @@ final class MemoryServer {
     OTHER_READER
   }
 
-  /** An open transaction. */
+  /** A transaction. It locks an outbox from its first insert until it {@linkplain #end ends}. */
   final class Transaction {
-    private final long id = ++lastTransactionId;
+    final String name = "writer " + ++transactions;
     private final List<Change> changes = new ArrayList<>();
-
-    /** Whether the slot misses its rows, without any sign in the catalog. */
-    boolean isMissed;
 
     /** Whether its rows move without a check, as above {@code READ COMMITTED}. */
     boolean movesAlways;
 
-    /** Whether it deletes its rows again, so that their events exist only in the WAL. */
-    boolean deletesRows;
-
-    long id() {
-      return id;
-    }
-
-    /** A real transaction can have a position before it has an ID. */
-    PendingStore.Writer asWriter() {
-      boolean hasId = changes.size() > 1 || !open.containsKey(this);
-      return new PendingStore.Writer("writer " + id, hasId ? id : 0, false);
-    }
-
-    private void insert(long lsn, Event event) {
-      lastPosition = Math.max(lastPosition, event.number());
-      Wire.Relation relation =
-          tables().isPublished
-              ? Wire.Relation.OUTBOX
-              : tables().hasPartialColumns ? Wire.Relation.PARTIAL_OUTBOX : null;
-      changes.add(new Change(lsn, event, isMissed ? null : relation));
-    }
+    /** Whether it commits without waiting for the disk, so that a crash can undo it. */
+    boolean isAsynchronous;
 
     void write(Event event) {
-      insert(append(), event);
+      insert(event, draw(event.outbox()), publication);
     }
 
-    /** Inserts rows that share an LSN, as {@code COPY} does. */
-    void copy(List<Event> events) {
-      long lsn = append();
-      events.forEach(event -> insert(lsn, event));
+    /** Adds a row with an old position that never passes the slot, as an attached partition does. */
+    void load(Event event) {
+      insert(event, -event.number(), Publication.NOTHING);
     }
 
-    void writeHeartbeat() {
-      changes.add(new Change(append(), null, Wire.Relation.HEARTBEATS));
+    /** The trigger {@code outbox_keep} inserts the row again, which the stream shows too. */
+    void delete(Event event) {
+      Change insert = changes.stream().filter(each -> event.equals(each.event)).findFirst().get();
+      insert(event, insert.position, publication);
     }
 
+    private void insert(Event event, long position, Publication published) {
+      writers.add(this);
+      changes.add(new Change(append(), event, position, published));
+    }
+
+    boolean hasLocked(long outbox) {
+      return changes.stream().anyMatch(change -> change.event.outbox() == outbox);
+    }
+
+    /** Writes the commit, but does not {@link #end}. */
     Commit commit() {
-      return commit(tables -> {});
-    }
-
-    void rollBack() {
-      open.remove(this);
+      Tables after = tables().copy();
+      Map<Event, Long> firstPositions = new LinkedHashMap<>();
+      changes.forEach(change -> firstPositions.put(change.event, change.position));
+      boolean moves =
+          defect != Defect.NEVER_MOVES_A_ROW
+              && (movesAlways || changes.stream().anyMatch(this::isOvertaken));
+      firstPositions.forEach((event, first) ->
+          after.pending.put(
+              new RowKey(event.outbox(), moves ? draw(event.outbox()) : first, event.rowId()),
+              new Tables.OutboxRow(event, event.payload(), first, endOfWal)));
+      return MemoryServer.this.commit(changes, after, isAsynchronous);
     }
 
     /** As the trigger {@code outbox_order}. */
-    private boolean isOvertaken(Event event) {
-      return tables().outbox.values().stream()
+    private boolean isOvertaken(Change change) {
+      return tables().pending.entrySet().stream()
           .anyMatch(row ->
-              row.event().aggregate().equals(event.aggregate()) && row.position() > event.number());
+              row.getKey().position() > change.position
+                  && row.getValue().event().aggregate().equals(change.event.aggregate()));
     }
 
-    Commit commit(Consumer<Tables> update) {
-      open.remove(this);
-      Tables after = tables().copy();
-      update.accept(after);
-      long start = append();
-      List<Event> events = changes.stream().map(Change::event).filter(Objects::nonNull).toList();
-      boolean moves =
-          defect != Defect.NEVER_MOVES_A_ROW
-              && (movesAlways || events.stream().anyMatch(this::isOvertaken));
-      for (Event event : events) {
-        long position = moves ? ++lastPosition : event.number();
-        Tables.OutboxRow row = new Tables.OutboxRow(event, position, start);
-        if (deletesRows) {
-          after.removed.add(row);
-        } else {
-          after.outbox.put(event.rowId(), row);
-        }
-      }
-      Commit commit = new Commit(id, micros(), start, endOfWal, changes, after);
-      commits.add(commit);
-      return commit;
+    /** Releases its locks. Without a commit, this is a rollback. */
+    void end() {
+      writers.remove(this);
     }
   }
-
-  /** Whether the slot, the publication or the server's history has ever changed. */
-  boolean hadStreamFault;
-
-  /** Gets the acknowledged time of each heartbeat. */
-  LongConsumer onHeartbeat = micros -> {};
-
-  /** The reasons of every possible gap that was ever recorded. */
-  final List<String> gapReasons = new ArrayList<>();
-
-  /** Whether a trigger keeps the rows that the relay tries to settle. */
-  boolean keepsRows;
-
-  /** Whether the slot has missed a row without any sign in the catalog. */
-  boolean hasMissedRows;
-
-  Obstacle obstacle = Obstacle.NONE;
-  String reportedObstacle;
-
-  /** How many waiting rows make a backlog. */
-  int backlogRows = Integer.MAX_VALUE;
-
-  long lastPosition;
-
-  /** The transactions that the slot can deliver, but that no query sees yet, by commit LSN. */
-  final Map<Long, Transaction> invisible = new LinkedHashMap<>();
-
-  /** The committed transactions that have not released their lock on the outbox. */
-  final List<Transaction> locking = new ArrayList<>();
-
-  final Set<Event> readFromTable = new HashSet<>();
-
-  /** The connection that has the reader's advisory lock, or null. */
-  MemoryStore tableReader;
-
-  final List<MemoryReaderLock> readerLocks = new ArrayList<>();
-
-  /** The transactions for which the creation of the slot waits; null unless it is being created. */
-  private List<Transaction> awaitedBySlot;
 
   final Defect defect;
   final Standby standby;
   final TableLocks locks = new TableLocks();
+  final List<MemoryReaderLock> readerLocks = new ArrayList<>();
+
+  /** The transactions that have locked an outbox. */
+  final Set<Transaction> writers = new LinkedHashSet<>();
+
+  /** The start LSNs of the commits that the slot can deliver, but that no query sees yet. */
+  final Set<Long> invisible = new HashSet<>();
+
+  /** Whether a trigger keeps the rows that the relay tries to settle. */
+  boolean keepsRows;
+
+  Publication publication = Publication.EVERYTHING;
+  Obstacle obstacle = Obstacle.NONE;
+  String reportedObstacle;
+
+  /** How many changes the stream drops, how many it delays, and how many it repeats. */
+  int disturbedPercent;
+
+  /** The connection that has the reader's advisory lock, or null. */
+  MemoryStore tableReader;
+
+  /** Null while the slot is idle. */
+  MemoryStream slotReader;
 
   private final LongSupplier clock;
-  private final Map<Transaction, Integer> open = new LinkedHashMap<>();
-  private List<Commit> commits =
-      new ArrayList<>(List.of(new Commit(0, 0, 0, RECORD_BYTES, List.of(), new Tables())));
-  private long endOfWal = RECORD_BYTES;
-  private long lastTransactionId;
+  private final Map<Long, Sequence> sequences = new HashMap<>();
+
+  /** How many values of each sequence the writers have cached. */
+  private final Map<Long, Integer> cached = new HashMap<>();
+
+  private List<Commit> commits = new ArrayList<>();
+  private long endOfWal;
+  private long flushedLsn;
+  private long standbyLsn;
+  private long transactions;
   private int starts;
-  private int timeline = 1;
-  private SlotState slot = new SlotState(RECORD_BYTES);
-  private SlotState slotOnDisk = slot;
-  private Object slotReader;
-  private long standbyLsn = RECORD_BYTES;
-  private SlotState standbySlot = slot;
+  private Long slot;
+  private Long slotOnDisk;
+  private Long standbySlot;
 
   MemoryServer(LongSupplier clock, Standby standby, Defect defect) {
     this.clock = clock;
     this.standby = standby;
     this.defect = defect;
+    OUTBOXES.forEach(outbox -> sequences.put(outbox.oid(), new Sequence(Long.MIN_VALUE, 0, true)));
+    commit(List.of(), new Tables(), false);
+    createSlot();
+    rebuildStandby();
   }
 
   long micros() {
     return clock.getAsLong();
-  }
-
-  /** Each promotion starts a new one. */
-  int timeline() {
-    return timeline;
   }
 
   private long append() {
@@ -226,36 +197,90 @@ final class MemoryServer {
     return endOfWal - RECORD_BYTES;
   }
 
-  Transaction begin() {
-    Transaction transaction = new Transaction();
-    open.put(transaction, starts);
-    return transaction;
+  private Commit commit(List<Change> changes, Tables after, boolean isAsynchronous) {
+    commits.add(new Commit(micros(), append(), endOfWal, changes, after, Map.copyOf(sequences)));
+    if (!isAsynchronous) {
+      flush();
+    }
+    return commits.getLast();
   }
 
-  private List<Transaction> openTransactions() {
-    open.values().removeIf(startsAtBegin -> startsAtBegin != starts);
-    return open.keySet().stream().filter(transaction -> !transaction.changes.isEmpty()).toList();
+  Transaction begin() {
+    return new Transaction();
   }
 
   /** Changes tables that are not published, in a transaction of its own. */
   void update(Consumer<Tables> update) {
-    begin().commit(update);
+    updateAsynchronously(update);
+    flush();
+  }
+
+  void updateAsynchronously(Consumer<Tables> update) {
+    Tables after = tables().copy();
+    update.accept(after);
+    commit(List.of(), after, true);
+  }
+
+  void writeHeartbeat() {
+    commit(List.of(new Change(append(), null, 0, Publication.EVERYTHING)), tables(), false);
   }
 
   Tables tables() {
-    return lastCommit().tables;
+    return commits.getLast().tables;
   }
 
-  private Commit lastCommit() {
-    return commits.getLast();
+  /** As {@code outbox_settle_rows}, which leaves out the held rows. */
+  void settle(RowKey key, Tables tables) {
+    if (defect == Defect.SETTLES_BY_THE_ID_ALONE) {
+      tables.pending.keySet().removeIf(row -> row.id().equals(key.id()) && tables.isWaiting(row));
+    }
+    boolean isKept = keepsRows || locks.isLocked(TableLocks.Table.of(key.outbox()));
+    if (!tables.pending.containsKey(key) || (!isKept && !tables.held.containsKey(key))) {
+      tables.pending.remove(key);
+      tables.unsettled.remove(key);
+    } else if (tables.isWaiting(key) && defect != Defect.FORGETS_A_ROW_THAT_A_TRIGGER_KEEPS) {
+      tables.unsettled.add(key);
+    }
   }
 
-  long endOfWal() {
-    return endOfWal;
+  /** As {@code outbox_settle_listed}. */
+  void settleListed(RowKey key, Tables tables) {
+    tables.held.remove(key);
+    settle(key, tables);
+  }
+
+  Sequence sequence(long outbox) {
+    return sequences.get(outbox);
+  }
+
+  private long draw(long outbox) {
+    if (cached.getOrDefault(outbox, 0) == 0) {
+      Sequence before = sequence(outbox);
+      int values = before.isOrdered() ? 1 : CACHED_VALUES;
+      long last = Math.max(0, before.lastDrawn()) + values;
+      sequences.put(outbox, new Sequence(last, before.basis(), before.isOrdered()));
+      cached.put(outbox, values);
+    }
+    return sequence(outbox).lastDrawn() - cached.merge(outbox, -1, Integer::sum);
+  }
+
+  /** As {@code ALTER SEQUENCE}. Call it only while there are no writers. */
+  void alterSequence(long outbox, long lastDrawn, boolean isOrdered) {
+    sequences.put(outbox, new Sequence(lastDrawn, sequence(outbox).basis() + 1, isOrdered));
+    cached.remove(outbox);
+    update(tables -> {});
+  }
+
+  void flush() {
+    flushedLsn = commits.getLast().endLsn;
+  }
+
+  boolean isFlushed() {
+    return flushedLsn == commits.getLast().endLsn;
   }
 
   long flushedLsn() {
-    return lastCommit().endLsn;
+    return flushedLsn;
   }
 
   /** Connections and open transactions end when this changes. */
@@ -263,73 +288,41 @@ final class MemoryServer {
     return starts;
   }
 
-  /** Null if there is no slot. */
-  SlotState slot() {
+  /** The slot's confirmed LSN, or null if there is no slot. */
+  Long slot() {
     return slot;
   }
 
-  /** The transactions that a slot at this LSN decodes. */
-  List<Commit> commitsFrom(long lsn) {
+  /** The transactions that a stream at this LSN can decode now. */
+  List<Commit> streamedFrom(long lsn) {
+    long end = standby == Standby.AHEAD_OF_STREAM ? standbyLsn : flushedLsn;
+    return commits.subList(indexAt(lsn), commits.size()).stream()
+        .takeWhile(commit -> commit.endLsn <= end)
+        .toList();
+  }
+
+  /** Returns the index of the first commit that starts at or after an LSN. */
+  private int indexAt(long lsn) {
     int first = commits.size();
     while (first > 0 && commits.get(first - 1).startLsn >= lsn) {
       first--;
     }
-    return commits.subList(first, commits.size()).stream()
-        .filter(commit -> !commit.changes.isEmpty())
-        .toList();
-  }
-
-  /**
-   * The latest that {@code restart_lsn} can be after a crash. PostgreSQL saves the slot with it.
-   */
-  long savedRestartLsn() {
-    return slotOnDisk == null ? 0 : restartLsnOf(slotOnDisk);
-  }
-
-  private long restartLsnOf(SlotState state) {
-    return commitsFrom(state.confirmedLsn).stream()
-        .mapToLong(commit -> commit.changes.get(0).lsn)
-        .reduce(state.confirmedLsn, Math::min);
-  }
-
-  /** The slot's reader gets the commits that end up to here. */
-  long readableLsn() {
-    return standby == Standby.AHEAD_OF_READER ? standbyLsn : flushedLsn();
-  }
-
-  /** Null while the slot is idle. */
-  Object slotReader() {
-    return slotReader;
-  }
-
-  /** Ends the previous reader's connection. */
-  void giveSlotTo(Object reader) {
-    slotReader = reader;
-  }
-
-  void releaseSlot(Object reader) {
-    if (reader.equals(slotReader)) {
-      slotReader = null;
-    }
+    return first;
   }
 
   void confirm(long lsn) {
-    slot = new SlotState(Math.max(slot.confirmedLsn, lsn));
+    slot = Math.max(slot, lsn);
   }
 
-  /** Whether the slot exists and may be used, and its publication is right. */
   boolean isStreamable() {
-    return slot != null && tables().isPublished && !tables().isDropped;
+    return slot != null && publication == Publication.EVERYTHING;
   }
 
-  /** As {@code outbox_note_gap}. */
-  void noteGap(String reason) {
-    gapReasons.add(reason);
-    update(tables -> tables.hasGap = true);
+  boolean isSlotIdle() {
+    return slot != null && slotReader == null && obstacle != Obstacle.OTHER_READER;
   }
 
   void dropSlot() {
-    hadStreamFault = true;
     slot = null;
     slotOnDisk = null;
     standbySlot = null;
@@ -338,97 +331,51 @@ final class MemoryServer {
 
   void createSlot() {
     update(tables -> {}); // a new slot starts after a record of its own
-    slot = new SlotState(endOfWal);
+    slot = flushedLsn;
     slotOnDisk = slot;
-  }
-
-  void beginCreatingSlot() {
-    if (slot == null && awaitedBySlot == null) {
-      awaitedBySlot = writers();
-    }
-  }
-
-  /** Returns whether the slot has been created. */
-  boolean continueCreatingSlot() {
-    if (awaitedBySlot == null || writers().stream().anyMatch(awaitedBySlot::contains)) {
-      return false;
-    }
-    awaitedBySlot = null;
-    createSlot();
-    return true;
-  }
-
-  /** Another program ends the reader's connection, and moves the slot to the end of the WAL. */
-  void advanceSlot() {
-    hadStreamFault = true;
-    slotReader = null;
-    confirm(flushedLsn());
-  }
-
-  /** The transactions that hold the lock of an insert on the outbox. */
-  List<Transaction> writers() {
-    return Stream.concat(openTransactions().stream(), locking.stream()).toList();
-  }
-
-  PendingStore.Snapshot snapshot() {
-    return new PendingStore.Snapshot(
-        (int) lastTransactionId + 1,
-        Stream.concat(openTransactions().stream(), invisible.values().stream())
-            .map(transaction -> (int) transaction.id)
-            .collect(Collectors.toSet()));
-  }
-
-  /** The pending row with this key, if queries see it. */
-  Optional<Event> visibleRow(RowKey key) {
-    return Optional.ofNullable(tables().outbox.get(key.id()))
-        .filter(row -> !invisible.containsKey(row.commitLsn()))
-        .map(Tables.OutboxRow::event)
-        .filter(event -> event.number() == key.position());
-  }
-
-  /** The rows of {@code outbox_removed} that queries see. */
-  Stream<Tables.OutboxRow> visibleRemovedRows() {
-    return tables().removed.stream().filter(row -> !invisible.containsKey(row.commitLsn()));
   }
 
   void checkpoint() {
+    flush();
     slotOnDisk = slot;
   }
 
-  boolean isStandbyBehind(long lsn) {
-    return standby != Standby.NONE && standbyLsn < lsn;
+  boolean isOnStandby(long lsn) {
+    return standby == Standby.NONE || standbyLsn >= lsn;
   }
 
-  /** Sends the standby some of the commits that it lacks. */
+  /** Sends the standby some of the flushed commits that it lacks. */
   void replicate(int mostCommits) {
-    int last = commits.size() - 1;
-    while (commits.get(last).endLsn > standbyLsn) {
-      last--;
-    }
-    standbyLsn = commits.get(Math.min(last + mostCommits, commits.size() - 1)).endLsn;
+    int last = Math.min(indexAt(standbyLsn) - 1 + mostCommits, commits.size() - 1);
+    standbyLsn = Math.min(flushedLsn, commits.get(last).endLsn);
+  }
+
+  /** Lets the last commit wait as long as a writer's does. */
+  void awaitSynchronousStandby() {
+    standbyLsn = standby == Standby.SYNCHRONOUS ? flushedLsn : standbyLsn;
   }
 
   void synchronizeSlot() {
-    if (slot != null && slot.confirmedLsn <= standbyLsn) {
+    if (slot != null && slot <= standbyLsn) {
       standbySlot = slot;
     }
   }
 
-  /** The slot returns to its position at the last checkpoint. */
+  /**
+   * Undoes what is not flushed, and returns the slot to the last checkpoint. The restart makes all
+   * other commits visible, so a synchronous standby is assumed to get them first.
+   */
   void crash() {
     startFrom(backUp());
+    awaitSynchronousStandby();
   }
 
   void promoteStandby() {
-    startFrom(
-        new Copy(
-            commits.stream().filter(commit -> commit.endLsn <= standbyLsn).toList(), standbySlot));
-    timeline++;
-    rebuildStandby();
+    restore(new Copy(List.copyOf(commits.subList(0, indexAt(standbyLsn))), standbySlot));
   }
 
   Copy backUp() {
-    return new Copy(List.copyOf(commits), slotOnDisk);
+    return new Copy(List.copyOf(commits.subList(0, indexAt(flushedLsn))), slotOnDisk);
   }
 
   /** From a storage snapshot, which nothing marks as a restored one. */
@@ -437,23 +384,23 @@ final class MemoryServer {
     rebuildStandby();
   }
 
-  /** The LSNs and transaction IDs after the copy's last commit are used again. */
+  /** The LSNs and positions after the copy's last commit are used again. */
   private void startFrom(Copy copy) {
     starts++;
-    hadStreamFault = true;
     invisible.clear();
-    locking.clear();
-    awaitedBySlot = null;
+    writers.clear();
+    cached.clear();
     commits = new ArrayList<>(copy.commits);
-    endOfWal = flushedLsn();
-    lastTransactionId = commits.stream().mapToLong(Commit::id).max().orElseThrow();
+    sequences.putAll(commits.getLast().sequences);
+    flush();
+    endOfWal = flushedLsn;
     slot = copy.slot;
     slotOnDisk = slot;
     slotReader = null;
   }
 
   private void rebuildStandby() {
-    standbyLsn = flushedLsn();
+    standbyLsn = flushedLsn;
     standbySlot = slot;
   }
 }

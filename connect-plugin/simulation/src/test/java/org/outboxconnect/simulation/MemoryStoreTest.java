@@ -1,11 +1,10 @@
 package org.outboxconnect.simulation;
 
-import java.util.List;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 
 class MemoryStoreTest extends StoreContractTest {
-
   private final Schedule schedule = new Schedule(1);
   private final MemoryServer server =
       new MemoryServer(schedule::micros, MemoryServer.Standby.NONE, Defect.NONE);
@@ -19,14 +18,36 @@ class MemoryStoreTest extends StoreContractTest {
 
   @Override
   CdcStore connect() {
-    return new MemoryStore(server, schedule, config, 100);
+    return new MemoryStore(server, schedule, new Ledger(server, false), new Wire(config), 100);
   }
 
   @Override
-  void write(List<Event> events) {
+  Writer begin() {
     MemoryServer.Transaction transaction = server.begin();
-    events.forEach(transaction::write);
-    transaction.commit();
+    return new Writer() {
+      @Override
+      public void write(Event event) {
+        transaction.write(event);
+      }
+
+      @Override
+      public void delete(Event event) {
+        transaction.delete(event);
+      }
+
+      @Override
+      public void end(boolean commits) {
+        if (commits) {
+          transaction.commit();
+        }
+        transaction.end();
+      }
+    };
+  }
+
+  @Override
+  long slotPosition() {
+    return server.slot();
   }
 
   @Override
@@ -35,28 +56,33 @@ class MemoryStoreTest extends StoreContractTest {
   }
 
   @Override
-  void advanceSlot(long lsn) {
-    server.hadStreamFault = true;
-    server.confirm(lsn);
+  void restartSequence() {
+    server.alterSequence(MemoryServer.FIRST, Long.MIN_VALUE, true);
   }
 
   @Override
-  void retry(String id) {
-    commands.retry(id);
+  void cacheSequence() {
+    long lastDrawn = server.sequence(MemoryServer.FIRST).lastDrawn();
+    server.alterSequence(MemoryServer.FIRST, lastDrawn, false);
   }
 
   @Override
-  void correctAndRetry(String id) {
-    commands.correctAndRetry(id);
+  void keepRows(boolean keeps) {
+    server.keepsRows = keeps;
   }
 
   @Override
-  void discard(String id) {
-    commands.discard(id);
+  void retry(RowKey key) {
+    commands.retry(key);
   }
 
   @Override
-  boolean hasGap() {
-    return server.tables().hasGap;
+  void correctAndRetry(RowKey key) {
+    commands.correctAndRetry(key);
+  }
+
+  @Override
+  void discard(RowKey key) {
+    commands.discard(key);
   }
 }

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.SimulatedTask;
@@ -55,7 +55,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   /** The server, and how a task reaches it. */
   record Database(
-      MemoryServer server, Supplier<MemoryStore> connect, UnaryOperator<CdcStore> wrap) {}
+      MemoryServer server, Supplier<MemoryStore> connect, Function<MemoryStore, CdcStore> wrap) {}
 
   private record Zombie(SimulatedTask task, MemoryProducer producer, List<SteppedThread> threads) {}
 
@@ -152,7 +152,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       run(() -> thread.send(task, surroundings.link));
     } else if (producer.hasFailed()) {
       fail("Kafka has failed it");
-    } else if (config.requiresExactlyOnce() && !producer.isEmpty()) {
+    } else if (ledger.isExactlyOnce && !producer.isEmpty()) {
       producer
           .commitTransaction()
           .ifPresent(offset -> {
@@ -196,7 +196,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
             ledger,
             new ChangeInspector(),
             surroundings.link,
-            config.requiresExactlyOnce());
+            ledger.isExactlyOnce);
     producer.capacity = bufferCapacity;
     thread = new MemoryTaskThread(habits, chain, producer, schedule);
     try {
@@ -205,6 +205,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
               new CdcConfig(settings),
               this::connect,
               lock,
+              ledger.isExactlyOnce,
               storedOffset::get,
               this::newThread,
               schedule,
@@ -223,8 +224,8 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   /** Ends the database connections of the task's sessions. */
   void disconnect() {
-    if (database.server.slotReader() instanceof MemoryStream stream
-        && connections.contains(stream.store)) {
+    MemoryStream stream = database.server.slotReader;
+    if (stream != null && connections.contains(stream.store)) {
       stream.close();
     }
     connections.forEach(MemoryStore::close);
@@ -331,11 +332,16 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     }
   }
 
-  /** Runs a heartbeat or a confirmation, also in the middle of a poll. */
+  /** Runs a heartbeat, a settling or another job, also in the middle of a poll. */
   void runBackgroundThread() {
     if (callsInProgress <= 1 && !threads.isEmpty()) {
       call(schedule.oneOf(threads)::step);
     }
+  }
+
+  /** Lets every background thread do its waiting work. */
+  void runBackgroundThreads() {
+    call(() -> List.copyOf(threads).forEach(SteppedThread::step));
   }
 
   void transmit() {
@@ -351,14 +357,14 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   }
 
   void flushOffsets() {
-    if (task != null && !config.requiresExactlyOnce()) {
+    if (task != null && !ledger.isExactlyOnce) {
       producer.takeOffset().ifPresent(this::store);
     }
   }
 
   private void store(Position offset) {
-    schedule.note("store offset " + offset.commitLsn() + " of " + offset.identity());
-    storedOffset.set(Position.of(new HashMap<>(offset)));
+    schedule.note("store the number " + offset.get("outbox_number"));
+    storedOffset.set(offset);
     task.commit();
   }
 
@@ -539,7 +545,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   /** The task's worker freezes, and Connect starts the task on another one. */
   void freeze() {
     ledger.taskFroze();
-    if (task != null && zombie == null && callsInProgress == 0 && !config.requiresExactlyOnce()) {
+    if (task != null && zombie == null && callsInProgress == 0 && !ledger.isExactlyOnce) {
       schedule.note("freeze the task");
       zombie = new Zombie(task, producer, List.copyOf(threads));
       forgetTask();
@@ -574,7 +580,6 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       stop("recover deletes its offset");
       needsOffsetReset = false;
       storedOffset.set(Position.NONE);
-      ledger.offsetsDeleted();
     }
   }
 }

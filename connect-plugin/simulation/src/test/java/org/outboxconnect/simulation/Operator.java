@@ -1,14 +1,16 @@
 package org.outboxconnect.simulation;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.simulation.Schedule.Action;
 
-/** Resolves parked events, and clears gaps. */
+/** Retries, corrects and discards held events. */
 final class Operator {
-
   private final MemoryServer server;
   private final MemoryCommands commands;
   private final Schedule schedule;
@@ -26,47 +28,41 @@ final class Operator {
 
   /** Also meddles with events that would have left by themselves. */
   void resolveEvent() {
-    resolveOneOf(commands.stoppedEvents());
+    resolveOneOf(key -> server.tables().held.get(key).reason().state() != HeldState.QUEUED);
   }
 
   void resolveEventThatNeedsIt() {
-    resolveOneOf(commands.stoppedEvents().stream().filter(this::needsOperator).toList());
+    resolveOneOf(this::needsOperator);
   }
 
-  private boolean needsOperator(Tables.HeldRow row) {
-    return row.state() == HeldState.PARKED
-        && (!row.columns().texts().contains(Event.Payload.VALID.json)
-            || row.refusal() == Tables.Refusal.NONE // it was dropped after a probe
-            || row.failure().attempts() > ParkedRetries.MAX_RETRIES);
+  private boolean needsOperator(RowKey key) {
+    Tables.HeldRow held = server.tables().held.get(key);
+    Tables.OutboxRow row = server.tables().pending.get(key);
+    return held.isParked()
+        && (row == null // a frozen task has listed it after its delivery
+            || row.payload() != Event.Payload.VALID
+            || !held.hasFailed() // it was dropped after a probe
+            || held.attempts() > ParkedRetries.MAX_RETRIES);
   }
 
-  private void resolveOneOf(List<Tables.HeldRow> events) {
-    if (events.isEmpty()) {
+  private void resolveOneOf(Predicate<RowKey> isCandidate) {
+    List<RowKey> keys = server.tables().held.keySet().stream().filter(isCandidate).toList();
+    if (keys.isEmpty()) {
       return;
     }
-    String id = schedule.oneOf(events).id();
-    beforeResolving.accept(id);
-    String event = " #" + Event.numberOf(id);
+    RowKey key = schedule.oneOf(keys);
+    beforeResolving.accept(key.id());
+    String row = " " + Wire.namesOf(List.of(key));
     schedule.runOneOf(
         List.of(
-            new Action(1, schedule.noted("retry" + event, () -> commands.retry(id))),
-            new Action(3, schedule.noted("correct" + event, () -> commands.correctAndRetry(id))),
-            new Action(1, schedule.noted("discard" + event, () -> discard(id)))));
+            new Action(1, schedule.noted("retry" + row, () -> commands.retry(key))),
+            new Action(3, schedule.noted("correct" + row, () -> commands.correctAndRetry(key))),
+            new Action(1, schedule.noted("discard" + row, () -> discard(key)))));
   }
 
-  private void discard(String id) {
-    List<Tables.HeldRow> rows =
-        server.tables().held.values().stream().filter(row -> row.id().equals(id)).toList();
-    List<Tables.HeldRow> stopped =
-        commands.stoppedEvents().stream().filter(rows::contains).toList();
-    commands.discard(id);
-    stopped.forEach(row -> ledger.discarded(row.eventId(), rows.size() == 1));
-  }
-
-  void clearGap() {
-    if (server.tables().hasGap) {
-      schedule.note("clear the gap");
-      server.update(tables -> tables.hasGap = false);
-    }
+  private void discard(RowKey key) {
+    Optional.ofNullable(server.tables().pending.get(key))
+        .ifPresent(row -> ledger.discarded(row.event()));
+    commands.discard(key);
   }
 }

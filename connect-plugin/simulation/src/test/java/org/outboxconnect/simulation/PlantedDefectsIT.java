@@ -20,11 +20,7 @@ class PlantedDefectsIT {
    * the defect to another seed, the search continues from there.
    */
   private static final Map<Defect, Long> FIRST_SEEDS =
-      Map.of(
-          Defect.TRUSTS_AN_OFFSET_WHOSE_HELD_ROWS_A_RESTORE_HAS_UNDONE, 478L,
-          Defect.HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE, 828L,
-          Defect.COMPARES_THE_FIRST_POSITION_WITH_THE_BASELINE, 1_358L,
-          Defect.TAKES_A_BASELINE_BESIDE_OPEN_WRITERS, 271L);
+      Map.of();
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

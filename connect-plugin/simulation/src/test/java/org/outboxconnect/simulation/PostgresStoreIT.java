@@ -6,10 +6,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
@@ -18,9 +16,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
+import org.outboxconnect.connect.internal.cdc.reader.PumpedStream;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -76,7 +76,9 @@ class PostgresStoreIT extends StoreContractTest {
     return new PostgresCdcStore(
         config,
         (connection, origin) ->
-            DebeziumStream.start(config, true, new NoWorker(), connection, origin));
+            PumpedStream.start(
+                DebeziumStream.start(config, true, new NoWorker(), connection, origin, false),
+                config.slot()));
   }
 
   /** The stream gives Debezium an offset reader of its own. */
@@ -98,26 +100,40 @@ class PostgresStoreIT extends StoreContractTest {
   }
 
   @Override
-  void write(List<Event> events) throws SQLException {
-    holds(
-        events.stream()
-            .map(PostgresStoreIT::writing)
-            .collect(Collectors.joining(", ", "SELECT true, ", "")));
-  }
+  Writer begin() throws SQLException {
+    Connection connection = server.dataSource(database).getConnection();
+    connection.setAutoCommit(false);
+    Statement statement = connection.createStatement();
+    return new Writer() {
+      @Override
+      public void write(Event event) throws SQLException {
+        statement.execute(
+            "SELECT outbox_write('%s', '%s', '%s', '%s', id => '%s')"
+                .formatted(
+                    event.aggregateType(),
+                    event.aggregateId(),
+                    event.eventType(),
+                    event.payload().json,
+                    event.rowId()));
+      }
 
-  private static String writing(Event event) {
-    return "%s('%s', '%s', 'Changed', '%s', id => '%s')"
-        .formatted(
-            event.mode() == Event.Mode.TRANSIENT ? "outbox_write" : "outbox_append",
-            event.aggregateType(),
-            event.aggregateId(),
-            event.payload().json,
-            event.id());
+      @Override
+      public void delete(Event event) throws SQLException {
+        statement.execute("DELETE FROM outbox WHERE id = '%s'".formatted(event.rowId()));
+      }
+
+      @Override
+      public void end(boolean commits) throws SQLException {
+        try (connection) {
+          statement.execute(commits ? "COMMIT" : "ROLLBACK");
+        }
+      }
+    };
   }
 
   @Override
-  void advanceSlot(long lsn) throws SQLException {
-    holds("SELECT true, pg_replication_slot_advance('outbox', '0/0'::pg_lsn + %d)".formatted(lsn));
+  long slotPosition() throws SQLException {
+    return run("SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots");
   }
 
   @Override
@@ -126,38 +142,57 @@ class PostgresStoreIT extends StoreContractTest {
         "the slot to be dropped",
         Duration.ofSeconds(30),
         () -> {
-          holds(
-              "SELECT count(pg_drop_replication_slot(slot_name)) > 0 FROM pg_replication_slots WHERE NOT active");
-          return holds("SELECT count(*) = 0 FROM pg_replication_slots");
+          run(
+              "SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots WHERE NOT active");
+          return run("SELECT count(*) FROM pg_replication_slots") == 0;
         });
   }
 
   @Override
-  void retry(String id) throws SQLException {
-    holds("SELECT true, outbox_release('{%s}')".formatted(id));
+  void restartSequence() throws SQLException {
+    run("ALTER TABLE outbox ALTER position RESTART");
   }
 
   @Override
-  void correctAndRetry(String id) throws SQLException {
-    holds("SELECT true, outbox_correct('%s', '{\"payload\": {}}')".formatted(id));
-    retry(id);
+  void cacheSequence() throws SQLException {
+    run("ALTER TABLE outbox ALTER position SET CACHE 5");
   }
 
   @Override
-  void discard(String id) throws SQLException {
-    holds("SELECT true, outbox_discard('{%s}')".formatted(id));
+  void keepRows(boolean keeps) throws SQLException {
+    run(
+        keeps
+            ? """
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER keep BEFORE UPDATE OR DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION keep()
+            """
+            : "DROP TRIGGER keep ON outbox");
   }
 
   @Override
-  boolean hasGap() throws SQLException {
-    return holds("SELECT possible_gap IS NOT NULL FROM outbox_status");
+  void retry(RowKey key) throws SQLException {
+    run("SELECT 0, outbox_release('{%s}')".formatted(key.id()));
   }
 
-  private boolean holds(String query) throws SQLException {
+  @Override
+  void correctAndRetry(RowKey key) throws SQLException {
+    run(
+        "SELECT 0, outbox_correct('%s', '{\"payload\": %s}')"
+            .formatted(key.id(), Event.Payload.VALID.json));
+    retry(key);
+  }
+
+  @Override
+  void discard(RowKey key) throws SQLException {
+    run("SELECT 0, outbox_discard('{%s}')".formatted(key.id()));
+  }
+
+  /** Runs a statement, and returns the first value of its result, or 0 if it has none. */
+  private long run(String sql) throws SQLException {
     try (Connection connection = server.dataSource(database).getConnection();
-        Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery(query)) {
-      return result.next() && result.getBoolean(1);
+        Statement statement = connection.createStatement()) {
+      ResultSet result = statement.execute(sql) ? statement.getResultSet() : null;
+      return result != null && result.next() ? result.getLong(1) : 0;
     }
   }
 }

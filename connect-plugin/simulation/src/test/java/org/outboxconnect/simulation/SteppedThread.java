@@ -2,6 +2,7 @@ package org.outboxconnect.simulation;
 
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /** A background thread of the task, whose work runs only when the simulation lets it. */
@@ -20,6 +21,12 @@ final class SteppedThread extends AbstractExecutorService {
     waiting = null;
     if (work != null) {
       work.run();
+    }
+    // A future would keep a kill or a failed check to itself.
+    if (work instanceof Future<?> future
+        && future.state() == Future.State.FAILED
+        && future.exceptionNow() instanceof Error error) {
+      throw error;
     }
   }
 

@@ -3,26 +3,29 @@ package org.outboxconnect.simulation;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
-import org.outboxconnect.connect.internal.cdc.change.Position;
+import java.util.Map;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.connect.internal.cdc.store.RunStore;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 
 /** Wraps a store, so that anything can happen before and after each call to the database. */
-record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
-
+final class StoreCalls {
   /** A call that a {@link Defect} can change. */
   @SuppressWarnings("ArrayRecordComponent")
   record Call(Object target, Method method, Object[] arguments) {
-
     boolean is(Class<?> port, String name) {
-      return port.isInstance(target) && method.getName().equals(name);
+      return method.getName().equals(name) && port.isInstance(target);
+    }
+
+    Object proceedWith(int index, Object argument) throws Throwable {
+      arguments[index] = argument;
+      return proceed();
     }
 
     Object proceed() throws Throwable {
@@ -40,11 +43,29 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
           PendingStore.class,
           SettleStore.class,
           HeldStore.class,
-          ChangeStream.class);
+          RunStore.class,
+          LiveChanges.class);
 
-  private static final Set<String> NOTED = Set.of("parkRefused", "reportGap");
+  /** What a defect keeps between two calls. */
+  final Map<String, Object> notes = new HashMap<>();
 
-  <T> T wrap(Class<T> port, Object target) {
+  final MemoryStore store;
+  private final Runnable interleave;
+
+  StoreCalls(MemoryStore store, Runnable interleave) {
+    this.store = store;
+    this.interleave = interleave;
+  }
+
+  void interleave() {
+    interleave.run();
+  }
+
+  CdcStore wrap() {
+    return wrap(CdcStore.class, store);
+  }
+
+  private <T> T wrap(Class<T> port, Object target) {
     return port.cast(
         Proxy.newProxyInstance(
             port.getClassLoader(),
@@ -60,41 +81,11 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
     if (reachesServer) {
       interleave.run();
     }
-    Object result = defect.apply(call);
+    Object result = store.server.defect.apply(call, this);
     if (reachesServer) {
-      note(call, result);
       interleave.run();
     }
     Class<?> type = call.method.getReturnType();
     return PORTS.contains(type) ? wrap(type, result) : result;
-  }
-
-  /** Only the calls that explain a failure. */
-  private void note(Call call, Object result) {
-    String name = call.method.getName();
-    if (name.equals("append") && call.arguments[0] instanceof List<?> rows) {
-      schedule.note(
-          "hold "
-              + rows.stream().map(row -> Event.numberOf(((HeldStore.NewRow) row).id())).toList()
-              + " from "
-              + result);
-    } else if (name.equals("settle") && call.arguments[0] instanceof List<?> rows) {
-      schedule.note(
-          "settle "
-              + rows.stream()
-                  .map(row -> ((SettleStore.Acknowledged) row).key().position())
-                  .toList());
-    } else if (name.equals("confirm")) {
-      schedule.note("confirm " + ((Position) call.arguments[0]).commitLsn());
-    } else if (name.equals("stream")) {
-      schedule.note("stream from " + ((Position.Origin) call.arguments[0]).startLsn());
-    } else if (NOTED.contains(name)
-        || (name.equals("delete") && !List.of().equals(call.arguments[0]))) {
-      schedule.note(
-          call.method.getDeclaringClass().getSimpleName()
-              + "."
-              + name
-              + Arrays.toString(call.arguments));
-    }
   }
 }

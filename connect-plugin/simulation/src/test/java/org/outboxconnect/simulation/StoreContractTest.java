@@ -2,400 +2,314 @@ package org.outboxconnect.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.tuple;
 
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.change.RunOffset;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.Baseline;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
-import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.connect.internal.cdc.store.SettleStore;
-import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.simulation.Event.Mode;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Content;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore.Row;
+import org.outboxconnect.connect.internal.cdc.store.RunStore;
+import org.outboxconnect.postgresql.internal.Positions;
 import org.outboxconnect.stack.process.Wait;
 
 /** What the simulation assumes about PostgreSQL. Both implementations must pass. */
 abstract class StoreContractTest {
-
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final OutboxName OUTBOX = MemoryServer.OUTBOX;
   private static final long A = 1;
   private static final long B = 2;
+
+  /** An open transaction of a service. */
+  interface Writer {
+    void write(Event event) throws SQLException;
+
+    void delete(Event event) throws SQLException;
+
+    void end(boolean commits) throws SQLException;
+  }
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private CdcStore store;
   private Findings findings;
-  private String session;
+  private Outbox outbox;
 
   abstract CdcConfig config();
 
   abstract CdcStore connect() throws SQLException;
 
-  /** In one transaction. */
-  abstract void write(List<Event> events) throws SQLException;
+  abstract Writer begin() throws SQLException;
+
+  abstract long slotPosition() throws SQLException;
 
   abstract void dropSlot() throws SQLException;
 
-  abstract void advanceSlot(long lsn) throws SQLException;
+  abstract void restartSequence() throws SQLException;
 
-  abstract void retry(String id) throws SQLException;
+  abstract void cacheSequence() throws SQLException;
 
-  abstract void correctAndRetry(String id) throws SQLException;
+  /** Sets whether a trigger keeps the rows that the relay tries to settle. */
+  abstract void keepRows(boolean keeps) throws SQLException;
 
-  abstract void discard(String id) throws SQLException;
+  abstract void retry(RowKey key) throws SQLException;
 
-  abstract boolean hasGap() throws SQLException;
+  abstract void correctAndRetry(RowKey key) throws SQLException;
 
-  void beginSession() throws Exception {
-    endSession();
+  abstract void discard(RowKey key) throws SQLException;
+
+  void beginSession() throws SQLException {
     store = connect();
     open.add(store);
     findings = store.register();
-    session = UUID.randomUUID().toString();
-    Wait.require("an idle slot", TIMEOUT, () -> catchThrowable(store.slot()::idlePosition) == null);
+    outbox = findings.outboxes().getFirst();
+    store.pendingRows().becomeReader();
   }
 
   void endSession() throws Exception {
-    for (AutoCloseable each : open) {
+    for (AutoCloseable each : open.reversed()) {
       each.close();
     }
     open.clear();
   }
 
   @Test
-  void should_stream_each_mode_in_order_until_it_is_confirmed() throws Exception {
+  void should_show_the_committed_rows_of_a_scan_and_list_the_writers_of_gaps() throws Exception {
     beginSession();
-    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.TRANSIENT)));
-    write(List.of(event(3, Mode.RETAINED)));
-    ChangeStream stream = stream();
-    List<SourceRecord> first = read(stream);
-    assertThat(numbers(first)).containsExactly(1, 2, 3);
-    assertThatThrownBy(store.slot()::idlePosition).isInstanceOf(SQLException.class);
-
-    beginSession();
-    Position third = Position.of(first.get(2));
-    assertThat(store.slot().contains(third)).isTrue();
-    Map<String, Object> ofOtherHistory = new HashMap<>(third);
-    ofOtherHistory.put("ts_usec", third.commitMicros() + 1);
-    assertThat(store.slot().contains(Position.of(ofOtherHistory))).isFalse();
-    store.slot().recordConfirmation(third.commitLsn());
-    advanceSlot(third.commitLsn());
-
-    assertThat(store.slot().contains(Position.of(first.get(1)))).isFalse();
-    List<SourceRecord> again = read(stream());
-    assertThat(numbers(again)).containsExactly(3);
-    assertThat(Position.of(again.get(0)).identity()).isEqualTo(third.identity());
-    beginSession();
-    assertThat(hasGap()).isFalse();
-  }
-
-  @Test
-  void should_replace_the_baseline_only_if_the_slot_has_moved_without_a_record_of_it()
-      throws Exception {
-    beginSession();
-    List<Baseline> first = store.pendingRows().baselines(true);
-    write(List.of(event(1, Mode.TRANSIENT)));
-    long lsn = store.slot().flushedLsn();
-    store.slot().recordConfirmation(lsn);
-    advanceSlot(lsn);
-    assertThat(store.pendingRows().baselines(true)).isEqualTo(first);
-
-    write(List.of(event(2, Mode.TRANSIENT)));
-    advanceSlot(store.slot().flushedLsn());
-
-    store.register();
-    assertThat(store.pendingRows().baselines(true)).map(Baseline::position).containsExactly(2L);
-    assertThat(hasGap()).isFalse();
-  }
-
-  @Test
-  void should_move_a_repeated_event_to_the_end_unless_it_was_read_from_the_table()
-      throws Exception {
-    beginSession();
-    HeldStore earlier = held();
-    assertThat(earlier.append(List.of(queued(1, 100, A), queued(2, 0, A), queued(3, 300, B))))
-        .isEqualTo(1);
-    session = UUID.randomUUID().toString();
-    HeldStore held = held();
-    assertThatThrownBy(() -> earlier.append(List.of(queued(9, 900, A))))
-        .isInstanceOf(SQLException.class);
-
-    assertThat(held.append(List.of(queued(4, 0, B)))).isEqualTo(4);
-    held.append(List.of(queued(1, 100, A), queued(2, 0, A), queued(3, 300, B)));
-
-    assertThat(held.page(0))
-        .extracting(HeldStore.Row::sequence, row -> row.columns().texts().get(0))
-        .containsExactly(tuple(2L, "2"), tuple(4L, "4"), tuple(5L, "1"), tuple(7L, "3"));
-    assertThat(held.lastSequence()).isEqualTo(7);
-    held.delete(List.of(2L, 5L));
-    assertThat(held.heldAmong(new long[] {A, B})).containsExactly(B);
-    assertThat(held.aggregatesAfter(null)).containsExactly(B);
-    assertThat(held.aggregatesAfter(B)).isEmpty();
-  }
-
-  @Test
-  void should_withhold_the_content_of_events_that_wait_and_follow_an_operator() throws Exception {
-    beginSession();
-    HeldStore held = held();
-    held.append(
-        List.of(queued(1, 100, A), queued(2, 200, A), queued(3, 300, B), queued(4, 400, B)));
-    held.parkRefused(1, "order", "too large");
-    assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
-    held.parkRefused(3, "order", "too large");
-    held.update(
-        List.of(
-            new HeldStore.Update(
-                4, "order", new HeldStore.HoldReason(HeldState.TOPIC_MISSING, null))));
-
-    HeldStore.OperatorChanges before = held.operatorChanges(-1).orElseThrow();
-    assertThat(before.parkedTopics()).containsExactly("order");
-    assertThat(before.missingTopics()).containsExactly("order");
-    assertThat(held.operatorChanges(before.count())).isEmpty();
-    assertThat(held.page(1))
-        .extracting(row -> row.columns() != null, HeldStore.Row::isLast)
-        .containsExactly(tuple(false, false), tuple(false, false), tuple(true, true));
-
-    retry(event(1, Mode.TRANSIENT).id());
-    discard(event(3, Mode.TRANSIENT).id());
-
-    assertThat(held.operatorChanges(before.count()).orElseThrow().parkedTopics()).isEmpty();
-    assertThat(held.page(0))
-        .extracting(HeldStore.Row::sequence, HeldStore.Row::state)
-        .containsExactly(
-            tuple(1L, HeldState.QUEUED),
-            tuple(2L, HeldState.QUEUED),
-            tuple(4L, HeldState.TOPIC_MISSING));
-  }
-
-  @Test
-  void should_remember_a_discard_by_its_lsn_until_the_slot_has_passed_it() throws Exception {
-    beginSession();
-    long ahead = store.slot().endOfWal();
-    HeldStore held = held();
-    held.append(List.of(queued(1, 1, A), queued(2, ahead, B)));
-    held.parkRefused(1, "order", "DataException");
-    held.parkRefused(2, "order", "DataException");
-    discard(event(1, Mode.TRANSIENT).id());
-    discard(event(2, Mode.TRANSIENT).id());
-    assertThat(held.discards(ids(1, 2))).hasSize(2);
-    assertThat(held.discards(ids(3))).isEmpty();
-
-    held.append(List.of(queued(2, ahead, B), queued(2, ahead + 8, B)));
-    assertThat(held.page(0))
-        .as("only the replay")
-        .extracting(HeldStore.Row::sequence)
-        .containsExactly(4L);
-
-    beginSession();
-    assertThat(held().discards(ids(1, 2)))
-        .extracting(HeldStore.Discard::lsn)
-        .containsExactly(ahead);
-  }
-
-  @Test
-  void should_forget_a_discard_that_was_restored_from_a_server_with_a_longer_wal()
-      throws Exception {
-    beginSession();
-    HeldStore held = held();
-    held.append(List.of(queued(1, store.slot().endOfWal() + 1_000_000_000, A)));
-    held.parkRefused(1, "order", "DataException");
-    discard(event(1, Mode.TRANSIENT).id());
-    assertThat(held.discards(ids(1))).hasSize(1);
-
-    beginSession();
-    assertThat(held().discards(ids(1))).isEmpty();
-  }
-
-  @Test
-  void should_replace_the_repeat_of_a_corrected_event_but_not_of_a_retried_one() throws Exception {
-    beginSession();
-    HeldStore held = held();
-    held.append(List.of(queued(1, 100, A), queued(2, 200, B)));
-    held.parkRefused(1, "order", "DataException");
-    held.parkRefused(2, "order", "DataException");
-    correctAndRetry(event(1, Mode.TRANSIENT).id());
-    retry(event(2, Mode.TRANSIENT).id());
-
-    held.append(List.of(queued(1, 100, A)));
-    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(2L, 3L);
-
-    held.delete(List.of(2L, 3L));
-    held.append(List.of(queued(1, 100, A), queued(2, 200, B)));
-    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(5L);
-  }
-
-  @Test
-  void should_omit_the_slots_copy_of_a_discarded_event_from_the_table_but_not_an_earlier_replay()
-      throws Exception {
-    beginSession();
-    HeldStore held = held();
-    held.append(List.of(queued(1, 0, A)));
-    held.parkRefused(1, "order", "DataException");
-    long replay = store.slot().endOfWal() + 8;
-    held.append(List.of(queued(1, replay, A)));
-    write(List.of(event(2, Mode.TRANSIENT), event(3, Mode.TRANSIENT)));
-
-    discard(event(1, Mode.TRANSIENT).id());
-    held.append(List.of(queued(1, 1, A)));
-
-    assertThat(held.page(0))
-        .as("only the replay")
-        .extracting(HeldStore.Row::sequence)
-        .containsExactly(2L);
-    HeldStore.Discard discard = held.discards(ids(1)).get(0);
-    assertThat(discard.covers(1, queued(1, 1, A).table())).isTrue();
-    assertThat(discard.covers(1, "public.other_outbox")).isFalse();
-  }
-
-  @Test
-  void should_settle_the_row_of_an_event_that_was_parked_and_then_discarded() throws Exception {
-    beginSession();
-    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.TRANSIENT)));
-    HeldStore held = held();
-    held.append(List.of(queued(1, 0, A)));
-    held.parkRefused(1, "order", "DataException");
-    assertThat(waiting()).map(RowKey::position).containsExactly(2L);
-
-    discard(event(1, Mode.TRANSIENT).id());
-
-    assertThat(waiting()).map(RowKey::position).containsExactly(2L);
-    assertThat(held.page(0)).isEmpty();
-  }
-
-  private static List<UUID> ids(int... numbers) {
-    return IntStream.of(numbers)
-        .mapToObj(number -> UUID.fromString(event(number, Mode.TRANSIENT).id()))
-        .toList();
-  }
-
-  @Test
-  void should_offer_a_parked_event_for_a_retry_and_count_its_failures() throws Exception {
-    beginSession();
-    HeldStore held = held();
-    held.append(List.of(queued(1, 100, A), queued(2, 200, A), queued(3, 300, B)));
-    held.parkRefused(1, "order", "DataException");
-    held.parkRefused(1, "order", "ConnectException");
-
-    assertThat(held.failed()).containsExactly(new HeldStore.Failed(1, A, "ConnectException", 2));
-    assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
-    assertThat(held.parked(1).orElseThrow().columns()).isEqualTo(queued(1, 100, A).columns());
-    assertThat(held.parked(3)).as("a queued event").isEmpty();
-
-    held.parkRefused(2, "order", "DataException");
-    assertThat(held.parked(2)).as("behind an earlier event").isEmpty();
-
-    assertThat(held.retried(1, 3)).isEmpty();
-    retry(event(1, Mode.TRANSIENT).id());
-    assertThat(held.retried(1, 3)).containsExactly(1L);
-    assertThat(held.failed()).extracting(HeldStore.Failed::sequence).doesNotContain(1L);
-  }
-
-  @Test
-  void should_supply_and_settle_the_rows_of_a_lost_slot_without_a_gap() throws Exception {
-    beginSession();
-    write(List.of(event(1, Mode.TRANSIENT)));
-    dropSlot();
-    write(List.of(event(2, Mode.RETAINED), event(3, Mode.TRANSIENT)));
-
-    findings = store.register();
-    assertThat(findings.streamFault()).isNotNull();
-    assertThatThrownBy(store.slot()::observe).isInstanceOf(SlotStore.InactiveSlotException.class);
-    store.writeHeartbeat(findings, store.slot().currentMicros());
     PendingStore rows = store.pendingRows();
-    assertThat(rows.baselines(false)).singleElement().matches(Baseline::isInfinite);
-    List<RowKey> keys = waiting();
-    assertThat(
-            rows.read(OUTBOX, 0, Long.MAX_VALUE, new long[0], Position.NONE)
-                .rows()
-                .getFirst()
-                .key())
-        .isEqualTo(keys.getFirst());
+    assertThat(sequence().lastDrawn()).isEqualTo(Long.MIN_VALUE);
+    Writer late = begin();
+    late.write(new Event(1, MemoryServer.FIRST, "order", "other", Event.Payload.VALID));
+    Writer undone = begin();
+    undone.write(event(2));
+    write(3, 4);
 
-    store
-        .openSettling()
-        .settle(keys.stream().limit(2).map(key -> new SettleStore.Acknowledged(key, 0)).toList());
+    assertThat(sequence().lastDrawn()).isEqualTo(4);
+    assertThat(rows.writers(List.of(outbox)).get(outbox.oid())).hasSize(2);
+    assertThat(page(Content.WAITING_KEYS).seen()).containsExactly(3, 4);
 
-    assertThat(rows.states(OUTBOX, keys))
-        .containsExactly(
-            PendingStore.RowState.GONE, PendingStore.RowState.DONE, PendingStore.RowState.IN_TABLE);
-    assertThat(hasGap()).isFalse();
+    late.end(true);
+    undone.end(false);
+
+    assertThat(rows.writers(List.of(outbox))).isEmpty();
+    Positions.Scan scan = new Positions.Scan(new long[] {0, 3}, new long[] {2, Long.MAX_VALUE}, 4);
+    Page page = rows.page(outbox, scan, Content.WAITING_EVENTS);
+    assertThat(page.rows()).map(row -> Event.numberOf(row.event())).containsExactly(1, 4);
+    assertThat(page.isComplete()).isTrue();
+    assertThat(page.sequence()).isEqualTo(sequence());
+    assertThat(rows.isReplicated(rows.flush())).isTrue();
+    try (CdcStore second = connect()) {
+      assertThatThrownBy(second.pendingRows()::becomeReader).matches(Failures::isInUse);
+    }
+
+    cacheSequence();
+    assertThat(sequence().isOrdered()).isFalse();
+    long basis = sequence().basis();
+    restartSequence();
+    assertThat(sequence().basis()).isNotEqualTo(basis);
+    assertThat(sequence().lastDrawn()).isEqualTo(Long.MIN_VALUE);
   }
 
-  private List<RowKey> waiting() throws SQLException {
-    return store.pendingRows().page(OUTBOX, 0, Long.MAX_VALUE, new long[0]).rows().stream()
-        .map(PendingStore.Row::key)
-        .toList();
+  @Test
+  void should_stream_a_moved_row_by_its_first_position_and_a_deleted_one_twice() throws Exception {
+    beginSession();
+    write(1);
+    long start = store.slot().now().lsn();
+    store.slot().advance(start);
+    assertThat(slotPosition()).isEqualTo(start);
+    Writer overtaken = begin();
+    overtaken.write(event(2));
+    Writer deleting = begin();
+    deleting.write(event(3));
+    deleting.delete(event(3));
+    deleting.end(true);
+    overtaken.end(true);
+
+    assertThat(page(Content.WAITING_KEYS).rows())
+        .extracting(row -> row.key().position(), Row::firstPosition)
+        .containsExactly(tuple(1L, 1L), tuple(3L, 3L), tuple(4L, 2L));
+    LiveChanges stream = store.stream();
+    open.add(stream);
+    Moment end = store.slot().now();
+    assertThat(changesUpTo(end, stream))
+        .extracting(Event::numberOf, change -> Wire.column(change, "position"))
+        .containsExactly(tuple(3, 3L), tuple(3, 3L), tuple(2, 2L));
+
+    store.slot().advance(end.lsn());
+    assertThat(slotPosition()).as("while the slot is in use").isEqualTo(start);
+    stream.confirm(Position.after(end.lsn(), end.micros(), config()));
+    Wait.require("the confirmation", TIMEOUT, () -> slotPosition() == end.lsn());
   }
 
-  private static Event event(int number, Mode mode) {
-    return new Event(number, "order", "a", mode, Event.Payload.VALID);
-  }
-
-  private static HeldStore.NewRow queued(int number, long lsn, long aggregate) {
-    return new HeldStore.NewRow(
-        event(number, Mode.TRANSIENT).id(),
-        "public.outbox",
-        lsn,
-        (long) number,
-        0,
-        aggregate,
-        "order",
-        new HeldStore.HoldReason(HeldState.QUEUED, null),
-        new HeldStore.Columns(
-            List.of("payload"), List.of("TEXT"), List.of(Integer.toString(number))));
-  }
-
-  private HeldStore held() throws SQLException {
-    return store.takeHeld("public", session);
-  }
-
-  private ChangeStream stream() throws SQLException {
-    ChangeStream stream =
-        store.stream(
-            new Position.Origin(Position.source(config()), session, store.slot().idlePosition()));
-    open.add(0, stream);
-    return stream;
-  }
-
-  /** The events up to a new heartbeat. */
-  private List<SourceRecord> read(ChangeStream stream) throws SQLException {
-    long end = store.slot().endOfWal();
+  /** Reads the events' changes, until a heartbeat shows that the stream has passed a moment. */
+  private List<SourceRecord> changesUpTo(Moment end, LiveChanges stream) throws SQLException {
     store.writeHeartbeat(findings, 0);
     List<SourceRecord> changes = new ArrayList<>();
     Wait.require(
         "the heartbeat",
         TIMEOUT,
         () -> {
-          changes.addAll(stream.poll());
-          return changes.stream()
-              .anyMatch(change ->
-                  Position.of(change).lsn() >= end && change.topic().endsWith("heartbeat"));
+          changes.addAll(stream.poll(100));
+          return changes.stream().anyMatch(change -> Position.of(change).lsn() >= end.lsn());
         });
-    return changes.stream().filter(change -> !change.topic().endsWith("heartbeat")).toList();
+    return changes.stream().filter(change -> Wire.column(change, "event_type") != null).toList();
   }
 
-  private List<Integer> numbers(List<SourceRecord> records) {
-    return records.stream()
-        .map(record -> ChangeInspector.field(record.value(), "after"))
-        .map(row -> Event.numberOf((String) ChangeInspector.field(row, "id")))
-        .toList();
+  @Test
+  void should_settle_by_position_and_id_and_repair_a_lost_slot() throws Exception {
+    beginSession();
+    dropSlot();
+    write(1, 2, 3, 4);
+    assertThat(store.register().streamFault()).isNotNull();
+    held().add(List.of(queued(1, A)));
+
+    assertThat(store.settling().settle(List.of(key(1), key(2), withIdOf(3, key(4))))).isTrue();
+    keepRows(true);
+    assertThat(store.settling().settle(List.of(key(3)))).isTrue();
+
+    assertThat(page(Content.WAITING_EVENTS).seen()).containsExactly(1, 3, 4);
+    assertThat(keys(Content.WAITING_KEYS)).containsExactly(key(4));
+    assertThat(keys(Content.ALL_EVENTS)).containsExactly(key(1), key(3), key(4));
+    keepRows(false);
+    var _ = store.settling().tidy();
+    assertThat(keys(Content.ALL_EVENTS)).containsExactly(key(1), key(4));
+
+    store.slot().repair();
+    assertThat(store.register().streamFault()).isNull();
+  }
+
+  @Test
+  void should_page_the_held_events_by_position_and_follow_an_operator() throws Exception {
+    beginSession();
+    write(1, 2, 3, 4);
+    HeldStore held = held();
+    held.add(List.of(queued(2, A), queued(3, B), queued(4, B)));
+    held.add(List.of(queued(1, A), queued(2, B)));
+    held.parkRefused(key(1), "order", "too large");
+    held.parkRefused(key(1), "order", "DataException");
+    assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
+    held.parkRefused(key(4), "order", "too large");
+    HeldStore.HoldReason missing = new HeldStore.HoldReason(HeldState.TOPIC_MISSING, null);
+    held.update(List.of(new HeldStore.Update(key(3), "invoice", missing)));
+
+    HeldStore.OperatorChanges before = held.operatorChanges(-1).orElseThrow();
+    assertThat(before.parkedTopics()).containsExactly("order");
+    assertThat(before.missingTopics()).containsExactly("invoice");
+    assertThat(held.operatorChanges(before.count())).isEmpty();
+    assertThat(held.failed())
+        .containsExactly(
+            new HeldStore.Failed(key(1), A, "DataException", 2, true),
+            new HeldStore.Failed(key(4), B, "too large", 1, false));
+    assertThat(held.page(key(0)))
+        .extracting(HeldStore.Entry::key, HeldStore.Entry::isFree)
+        .containsExactly(tuple(key(2), false), tuple(key(3), true), tuple(key(4), false));
+
+    correctAndRetry(key(1));
+    discard(key(3));
+    retry(key(4));
+
+    assertThat(held.operatorChanges(before.count()).orElseThrow().parkedTopics()).isEmpty();
+    assertThat(held.failed()).isEmpty();
+    assertThat(held.page(key(0)))
+        .allMatch(entry -> entry.isFree() && entry.state() == HeldState.QUEUED)
+        .extracting(HeldStore.Entry::key, HeldStore.Entry::isRefused)
+        .containsExactly(tuple(key(1), true), tuple(key(2), false), tuple(key(4), true));
+    assertThat(page(Content.ALL_EVENTS).rows())
+        .map(row -> Event.Payload.VALID.json.equals(Wire.column(row.event(), "payload")))
+        .containsExactly(true, false, false);
+
+    held.delete(List.of(key(1), key(2)));
+
+    assertThat(keys(Content.ALL_EVENTS)).containsExactly(key(4));
+    assertThat(held.heldAmong(new long[] {A, B})).containsExactly(B);
+    assertThat(held.aggregatesAfter(null)).containsExactly(B);
+    assertThat(held.aggregatesAfter(B)).isEmpty();
+    assertThat(held.page(key(4))).isEmpty();
+  }
+
+  @Test
+  void should_settle_the_recorded_rows_up_to_the_committed_number() throws Exception {
+    beginSession();
+    write(1, 2, 3, 4, 5);
+    held().add(List.of(queued(2, A), queued(3, A)));
+    RunStore runs = store.runs();
+    UUID run = UUID.randomUUID();
+    record(new RunOffset.Numbered(run, 1), false, key(1));
+    runs.forget(new RunOffset.Numbered(run, 1));
+    record(new RunOffset.Numbered(run, 2), false, key(4));
+    record(new RunOffset.Numbered(run, 4), true, key(2), key(3));
+
+    assertThat(runs.resume(new RunOffset.Numbered(run, 3))).isTrue();
+
+    assertThat(keys(Content.ALL_EVENTS)).containsExactly(key(1), key(3), key(5));
+    assertThat(held().page(key(0))).map(HeldStore.Entry::key).containsExactly(key(3));
+    assertThat(runs.resume(new RunOffset.Numbered(run, 5))).isFalse();
+    assertThat(runs.resume(new RunOffset.Numbered(UUID.randomUUID(), 1))).isFalse();
+    runs.note(new RunOffset.Numbered(run, 5));
+    assertThat(runs.resume(new RunOffset.Numbered(run, 5))).isTrue();
+    assertThat(keys(Content.ALL_EVENTS)).as("resuming has forgotten the rows").hasSize(3);
+  }
+
+  private void record(RunOffset.Numbered last, boolean areHeld, RowKey... keys)
+      throws SQLException {
+    store.runs().record(last, List.of(new RunStore.Rows(last.number(), areHeld, List.of(keys))));
+  }
+
+  private PendingStore.Sequence sequence() throws SQLException {
+    return store.pendingRows().sequences(List.of(outbox)).get(outbox.oid());
+  }
+
+  private Page page(Content content) throws SQLException {
+    return store.pendingRows().page(outbox, new Positions().scan(), content);
+  }
+
+  private List<RowKey> keys(Content content) throws SQLException {
+    return page(content).rows().stream().map(Row::key).toList();
+  }
+
+  private HeldStore held() {
+    return store.held(outbox.installation());
+  }
+
+  private void write(int... numbers) throws SQLException {
+    Writer writer = begin();
+    for (int number : numbers) {
+      writer.write(event(number));
+    }
+    writer.end(true);
+  }
+
+  private static Event event(int number) {
+    return new Event(number, MemoryServer.FIRST, "order", "a", Event.Payload.UNKNOWN_SCHEMA);
+  }
+
+  /** The key of an event whose number is its position. */
+  private RowKey key(int number) {
+    return new RowKey(outbox.oid(), number, Event.idOf(number));
+  }
+
+  private static RowKey withIdOf(int number, RowKey key) {
+    return new RowKey(key.outbox(), key.position(), Event.idOf(number));
+  }
+
+  private HeldStore.NewRow queued(int number, long aggregate) {
+    return new HeldStore.NewRow(
+        key(number), aggregate, "order", new HeldStore.HoldReason(HeldState.QUEUED, null));
   }
 }

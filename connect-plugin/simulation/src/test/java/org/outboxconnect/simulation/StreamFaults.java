@@ -1,78 +1,102 @@
 package org.outboxconnect.simulation;
 
-/** What can happen to the slot, the publication and the outbox. */
-record StreamFaults(MemoryServer server, Schedule schedule) {
+import java.util.List;
+import org.outboxconnect.simulation.MemoryServer.Obstacle;
+import org.outboxconnect.simulation.MemoryServer.Publication;
+
+/**
+ * What can keep the stream from delivering. As a disruption, it is one such fault beside an open
+ * transaction, which may delay no event by more than a second.
+ */
+final class StreamFaults implements DelayPhase.Disruption {
+  private final MemoryServer server;
+  private final Schedule schedule;
+  private MemoryServer.Transaction longWriter;
+  private long lsnBefore;
+
+  StreamFaults(MemoryServer server, Schedule schedule) {
+    this.server = server;
+    this.schedule = schedule;
+  }
 
   /** The slot is dropped or invalidated. */
   void loseSlot() {
-    if (server.slot() != null) {
-      apply("lose the slot", server::dropSlot);
-    }
+    schedule.note("lose the slot");
+    server.dropSlot();
   }
 
+  /** Another program ends the reader's connection, and moves the slot to the end of the WAL. */
   void advanceSlot() {
     if (server.slot() != null) {
-      apply("advance the slot", server::advanceSlot);
+      schedule.note("advance the slot");
+      server.slotReader = null;
+      server.confirm(server.flushedLsn());
     }
-  }
-
-  /** The first step of {@code outboxctl drop-slot}. */
-  void giveUpSlot() {
-    apply("give up the slot", () -> server.update(tables -> tables.isDropped = true));
   }
 
   void breakPublication() {
-    setPublished(false);
+    server.publication = schedule.oneOf(List.of(Publication.SOME_COLUMNS, Publication.NOTHING));
+    schedule.note("publish " + server.publication);
   }
 
-  /** Unlike the other faults, this one leaves the baseline valid. */
-  void hinderStream(MemoryServer.Obstacle obstacle) {
-    schedule.note("the stream's obstacle is " + obstacle);
-    server.obstacle = obstacle;
-    if (obstacle == MemoryServer.Obstacle.OTHER_READER) {
-      server.giveSlotTo(null);
+  void hinderStream() {
+    server.obstacle =
+        schedule.oneOf(List.of(Obstacle.STALL, Obstacle.UNKNOWN_ERROR, Obstacle.OTHER_READER));
+    schedule.note("the stream's obstacle is " + server.obstacle);
+    if (server.obstacle == Obstacle.OTHER_READER) {
+      server.slotReader = null;
     }
   }
 
-  void freeStream() {
-    if (server.obstacle != MemoryServer.Obstacle.NONE) {
-      hinderStream(MemoryServer.Obstacle.NONE);
-    }
-  }
-
-  void keepRows() {
-    schedule.note("a trigger keeps the rows");
-    server.keepsRows = true;
-  }
-
-  /** Repairs what needs an operator, and lets the server finish the creation of a slot. */
   void repair() {
-    setPublished(true);
-    server.keepsRows = false;
-    if (server.tables().isDropped) {
-      apply("bring the slot back", () -> server.update(tables -> tables.isDropped = false));
+    if (server.obstacle != Obstacle.NONE || server.publication != Publication.EVERYTHING) {
+      schedule.note("repair the stream");
     }
-    if (server.continueCreatingSlot()) {
-      schedule.note("the new slot is at " + server.slot().confirmedLsn());
-    }
+    server.obstacle = Obstacle.NONE;
+    server.publication = Publication.EVERYTHING;
   }
 
-  private void setPublished(boolean isPublished) {
-    if (server.tables().isPublished != isPublished) {
-      apply(
-          isPublished ? "repair the publication" : "break the publication",
-          () ->
-              server.update(tables -> {
-                tables.isPublished = isPublished;
-                tables.hasPartialColumns = schedule.chance(50);
-                tables.publicationVersion++;
-              }));
-    }
+  @Override
+  public void begin() {
+    lsnBefore = server.flushedLsn();
+    longWriter = server.begin();
+    longWriter.write(new Event(0, MemoryServer.FIRST, "order", "open", Event.Payload.VALID));
+    schedule
+        .<Runnable>oneOf(
+            List.of(
+                this::hinderStream,
+                this::hinderStream,
+                this::loseSlot,
+                this::breakPublication,
+                () -> server.disturbedPercent = 100))
+        .run();
   }
 
-  private void apply(String step, Runnable fault) {
-    schedule.note(step);
-    fault.run();
-    server.hadStreamFault = true;
+  @Override
+  public DelayPhase.Pace pace() {
+    return DelayPhase.Pace.PROMPT;
+  }
+
+  @Override
+  public boolean excuses(Event event) {
+    return false;
+  }
+
+  @Override
+  public void end() {
+    Ledger.require(
+        server.slot() == null
+            || server.obstacle == Obstacle.OTHER_READER
+            || server.slot() > (lsnBefore + server.flushedLsn()) / 2,
+        "The slot retains the WAL beside %s",
+        this);
+    longWriter.end();
+    server.disturbedPercent = 0;
+    repair();
+  }
+
+  @Override
+  public String toString() {
+    return "a fault of the stream";
   }
 }

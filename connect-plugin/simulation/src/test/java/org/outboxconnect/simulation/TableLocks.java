@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The table of a {@link MemoryServer} that maintenance has locked. No writer needs it. */
+/** The table of a {@link MemoryServer} that maintenance has locked. The writers ignore it. */
 final class TableLocks {
 
   static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -12,14 +12,18 @@ final class TableLocks {
   /** Each stands for the tables that the same calls need. */
   enum Table {
     HEARTBEATS,
-    /** The check, the record of a confirmation and the settling of rows all read it. */
+    /** The check, and the settling and listing of rows, read it. */
     REGISTRY,
-    /** Only the check needs it. */
+    /** The check needs it, and so does the flush of the WAL. */
     SLOTS,
-    /** Only the record of a confirmation writes it. */
-    BASELINES,
-    /** Storing or releasing an event has to wait for it. */
-    HELD
+    /** Every pass has to wait for it. */
+    HELD,
+    FIRST_OUTBOX,
+    SECOND_OUTBOX;
+
+    static Table of(long outbox) {
+      return outbox == MemoryServer.FIRST ? FIRST_OUTBOX : SECOND_OUTBOX;
+    }
   }
 
   private Table locked;
@@ -27,6 +31,10 @@ final class TableLocks {
 
   void lock(Table table) {
     locked = table;
+  }
+
+  boolean isLocked(Table table) {
+    return locked == table;
   }
 
   /** Returns the table that was locked. */

@@ -1,5 +1,7 @@
 package org.outboxconnect.simulation;
 
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -7,85 +9,95 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
-/** Creates the change events that Debezium makes of the slot's inserts. */
+/** Creates the records of rows, and the change events that Debezium makes of the slot's inserts. */
 final class Wire {
-
-  /** A table as the publication shows it. */
-  enum Relation {
-    OUTBOX,
-    /** The outbox in a publication whose column list lacks the payload. */
-    PARTIAL_OUTBOX,
-    HEARTBEATS
-  }
+  private static final RowKey NO_ROW = new RowKey(0, 0, "");
 
   private final ChangeEvents events;
-  private final ChangeEvents.Table outbox;
-  private final ChangeEvents.Table partialOutbox;
+  private final Map<Long, ChangeEvents.Table> outboxes = new HashMap<>();
+
+  /** The outboxes in a publication whose column lists lack the payload. */
+  private final Map<Long, ChangeEvents.Table> partialOutboxes = new HashMap<>();
+
   private final ChangeEvents.Table heartbeats;
 
-  Wire(ChangeEvents events) {
-    this.events = events;
-    outbox = outbox(events);
-    Map<String, ColumnType> partial = outboxTypes();
-    partial.keySet().retainAll(List.of("id", "aggregate_type", "position"));
-    partialOutbox = events.table("public", "outbox", partial, Column.OF_AN_OUTBOX);
-    heartbeats =
-        events.table("public", "outbox_heartbeat", Map.of("slot_name", ColumnType.TEXT), Map.of());
-  }
-
-  /** The outbox as the relay describes it when it reads rows from the table. */
-  static ChangeEvents.Table outbox(ChangeEvents events) {
-    return events.table("public", "outbox", outboxTypes(), Column.OF_AN_OUTBOX);
-  }
-
-  private static Map<String, ColumnType> outboxTypes() {
+  Wire(CdcConfig config) {
+    events = new ChangeEvents(config);
     Map<String, ColumnType> types = new LinkedHashMap<>();
     types.put("id", ColumnType.UUID);
     types.put("aggregate_type", ColumnType.TEXT);
+    types.put("position", ColumnType.BIGINT);
+    describe(types, partialOutboxes);
     types.put("aggregate_id", ColumnType.TEXT);
     types.put("event_type", ColumnType.TEXT);
     types.put("payload", ColumnType.JSON);
     types.put("headers", ColumnType.JSON);
-    types.put("position", ColumnType.BIGINT);
-    types.put("transient", ColumnType.BOOLEAN);
-    return types;
+    describe(types, outboxes);
+    heartbeats = table("outbox_heartbeat", Map.of("id", ColumnType.UUID));
   }
 
-  static Object[] columnsOf(Event event) {
+  private void describe(Map<String, ColumnType> types, Map<Long, ChangeEvents.Table> tables) {
+    MemoryServer.OUTBOXES.forEach(outbox -> tables.put(outbox.oid(), table(outbox.name(), types)));
+  }
+
+  private ChangeEvents.Table table(String name, Map<String, ColumnType> types) {
+    Map<String, Column> columns = new HashMap<>();
+    types.keySet().forEach(column -> columns.put(column, new Column(true, null, -1)));
+    return events.table("public", name, types, columns);
+  }
+
+  /** Names rows in the steps of a simulation, by their outboxes and positions. */
+  static List<String> namesOf(List<RowKey> rows) {
+    return rows.stream().map(key -> key.outbox() + ":" + key.position()).toList();
+  }
+
+  static Object column(SourceRecord record, String name) {
+    return ChangeInspector.field(ChangeInspector.field(record.value(), "after"), name);
+  }
+
+  static boolean isFromStream(SourceRecord record) {
+    return ChangeInspector.field(ChangeInspector.field(record.value(), "source"), "lsn") != null;
+  }
+
+  CdcEvent eventOf(RowKey key, Tables.OutboxRow row) {
+    Object[] values = columnsOf(row.event(), row.firstPosition(), row.payload());
+    return events.storedRow(outboxes.get(key.outbox()), values, key);
+  }
+
+  private static Object[] columnsOf(Event event, long position, Event.Payload payload) {
     return new Object[] {
       event.rowId(),
       event.aggregateType(),
+      position,
       event.aggregateId(),
-      "Changed",
-      event.payload().json,
-      "{}",
-      (long) event.number(),
-      event.mode() == Event.Mode.TRANSIENT
+      event.eventType(),
+      payload.json,
+      "{}"
     };
   }
 
-  SourceRecord insert(MemoryServer.Change change, Position position) {
+  SourceRecord insert(MemoryServer.Change change) {
     Event event = change.event();
-    return switch (change.relation()) {
-      case OUTBOX -> insert(outbox, position, columnsOf(event));
-      case PARTIAL_OUTBOX ->
-          insert(
-              partialOutbox, position, event.rowId(), event.aggregateType(), (long) event.number());
-      case HEARTBEATS -> insert(heartbeats, position, "outbox");
-    };
+    if (event == null) {
+      return insert(change, heartbeats, new Object[] {Event.idOf(0)});
+    }
+    Object[] values = columnsOf(event, change.position(), event.payload());
+    return change.publication() == MemoryServer.Publication.EVERYTHING
+        ? insert(change, outboxes.get(event.outbox()), values)
+        : insert(change, partialOutboxes.get(event.outbox()), Arrays.copyOf(values, 3));
   }
 
-  private SourceRecord insert(ChangeEvents.Table table, Position position, Object... values) {
-    SourceRecord row = events.storedRow(table, values, position, CdcEvent.Source.TABLE);
-    ((Struct) row.value())
-        .getStruct("source")
-        .put("ts_ms", position.commitMicros() / 1_000)
-        .put("lsn", position.lsn())
-        .put("txId", position.transactionId());
+  private SourceRecord insert(MemoryServer.Change change, ChangeEvents.Table of, Object[] values) {
+    SourceRecord row = events.storedRow(of, values, NO_ROW);
+    ((Struct) row.value()).getStruct("source").put("lsn", change.lsn());
+    Position position = Position.of(Map.of("lsn", change.lsn()));
     return new SourceRecord(
         row.sourcePartition(), position, row.topic(), row.valueSchema(), row.value());
   }

@@ -1,10 +1,13 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -26,6 +29,7 @@ public final class SimulatedTask {
       CdcConfig config,
       Supplier<CdcStore> database,
       ReaderLock lock,
+      boolean isTransactional,
       Supplier<Position> storedOffset,
       Supplier<ExecutorService> threads,
       Ticker ticker,
@@ -39,12 +43,57 @@ public final class SimulatedTask {
             config,
             storedOffset,
             name -> threads.get(),
-            ticker,
+            waitingOnlyAtClosedGate(ticker),
             delivery.gate(),
             progress,
             lock,
+            isTransactional,
             source.parking(delivery, progress.parking));
-    this.relay = source.start(delivery, services, () -> Session.open(services, database.get()));
+    SlotSession.Opener secondSlot =
+        () -> {
+          throw new AssertionError("The outboxes are registered with the slot");
+        };
+    this.relay =
+        source.start(
+            delivery, services, () -> strict(Session.open(services, database.get(), secondSlot)));
+  }
+
+  /** A simulated wait takes its whole time, which would make every poll seem slow. */
+  private Ticker waitingOnlyAtClosedGate(Ticker simulated) {
+    return new Ticker() {
+      @Override
+      public long nanos() {
+        return simulated.nanos();
+      }
+
+      @Override
+      public long blockFor(long millis) {
+        return SimulatedDelivery.isOpen(delivery) ? 0 : simulated.blockFor(millis);
+      }
+
+      @Override
+      public void sleep(long millis) throws InterruptedException {
+        simulated.sleep(millis);
+      }
+    };
+  }
+
+  /** Fails the simulation at a session's own defect, after which the relay would only reconnect. */
+  private static SlotSession strict(SlotSession session) {
+    return (SlotSession)
+        Proxy.newProxyInstance(
+            SlotSession.class.getClassLoader(),
+            new Class<?>[] {SlotSession.class},
+            (proxy, method, arguments) -> {
+              try {
+                return method.invoke(session, arguments);
+              } catch (InvocationTargetException failure) {
+                Throwable cause = failure.getCause();
+                throw cause instanceof RuntimeException && !(cause instanceof ConnectException)
+                    ? new AssertionError("The session has a defect", cause)
+                    : cause;
+              }
+            });
   }
 
   public List<SourceRecord> poll() throws InterruptedException {
@@ -53,7 +102,7 @@ public final class SimulatedTask {
 
   /** Reads records, and fails at the last moment before the gate would have them. */
   public void pollAndFail(Supplier<RuntimeException> failure) throws InterruptedException {
-    if (delivery.gate().awaitOpen(0) && delivery.gate().isEmpty()) {
+    if (SimulatedDelivery.isOpen(delivery) && delivery.gate().isEmpty()) {
       relay.fillGate(records -> {
         if (records.isEmpty()) {
           return records;

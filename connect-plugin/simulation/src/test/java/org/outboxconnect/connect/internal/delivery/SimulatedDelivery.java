@@ -7,6 +7,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.EventSource;
+import org.outboxconnect.connect.internal.delivery.Feedback;
 import org.outboxconnect.connect.internal.delivery.gate.EventInspector;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.connect.internal.delivery.trial.ChainProbe;
@@ -72,6 +75,14 @@ public final class SimulatedDelivery implements Surroundings.Timers, ChainProbe 
                 error -> {}, table -> {}, () -> {}, request -> worker.restart(request.text())),
             ticker,
             this));
+  }
+
+  public static boolean isOpen(Delivery delivery) {
+    try {
+      return delivery.gate().awaitOpen(0);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @SuppressWarnings("ReferenceEquality") // two records can be equal
