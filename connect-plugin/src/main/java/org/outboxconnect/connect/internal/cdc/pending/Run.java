@@ -22,15 +22,16 @@ import org.outboxconnect.connect.internal.cdc.store.RunStore;
  */
 public final class Run {
 
-  private final UUID id = UUID.randomUUID();
-  private long lastSent;
+  private UUID id = UUID.randomUUID();
   private long lastGiven;
+  private boolean hasUnsentRows;
+  private Optional<RunOffset.Numbered> lastSent = Optional.empty();
   private Position passed = Position.NONE;
   private Position reached = Position.NONE;
 
   /** The last number that was queued for sending, unless there is none. */
   public Optional<RunOffset.Numbered> lastSent() {
-    return lastSent == 0 ? Optional.empty() : Optional.of(new RunOffset.Numbered(id, lastSent));
+    return lastSent;
   }
 
   /** Notes the position of a round, which the next heartbeat and all later records get. */
@@ -47,7 +48,13 @@ public final class Run {
       throws SQLException {
     List<RunStore.Rows> rows = new ArrayList<>();
     List<RowKey> keys = new ArrayList<>();
-    lastGiven = lastSent;
+    if (hasUnsentRows) {
+      // A session has failed before it sent what it had recorded. That record can remain, or return
+      // with a restore, so no later offset may cover its numbers.
+      id = UUID.randomUUID();
+      lastGiven = 0;
+    }
+    hasUnsentRows = true;
     for (SourceRecord record : records) {
       RowKey key = CdcEvent.rowKeyOf(record);
       if (!keys.isEmpty() && (key == null || key.outbox() != keys.get(0).outbox())) {
@@ -69,13 +76,12 @@ public final class Run {
 
   /** Fills the offsets of records that a producer without transactions will send. */
   public void numberHeartbeats(List<SourceRecord> records, CdcStore store) throws SQLException {
-    lastGiven = lastSent;
     for (SourceRecord record : records) {
       if (ChangeEvents.isHeartbeat(record)) {
         passed = reached;
         if (store.runUnlessLocked(
-            () -> store.runs().note(new RunOffset.Numbered(id, lastSent + 1)))) {
-          lastGiven = lastSent + 1;
+            () -> store.runs().note(new RunOffset.Numbered(id, lastGiven + 1)))) {
+          lastGiven++;
         }
       }
       RunOffset.fill(record, id, lastGiven, passed);
@@ -84,6 +90,9 @@ public final class Run {
 
   /** Notes that the records which were numbered last have been queued. */
   public void sent() {
-    lastSent = lastGiven;
+    hasUnsentRows = false;
+    if (lastGiven > 0) {
+      lastSent = Optional.of(new RunOffset.Numbered(id, lastGiven));
+    }
   }
 }

@@ -21,7 +21,7 @@ public interface RunStore {
   long record(RunOffset.Numbered last, List<Rows> rows) throws SQLException;
 
   /**
-   * Settles the recorded rows of a run up to a number, and forgets all other recorded rows.
+   * Settles the recorded rows of a run up to a number, and forgets all rows of that run.
    *
    * @return whether the database knows that number
    */
