@@ -127,7 +127,7 @@ public final class Reader {
       state = plan();
     }
     if (state instanceof Passing pass) {
-      state = finish(pass, records);
+      state = finish(isOutdated(pass) ? begin(pass.of, false) : pass, records);
     }
     if (state instanceof AwaitingStandbys waiting) {
       state = awaitStandbys(waiting, records);
@@ -186,12 +186,14 @@ public final class Reader {
       backlogRows = 0;
       return IDLE;
     }
+    return begin(of, of.need == OutboxState.Need.PASS && buffer.hasAny(of.outbox.oid()));
+  }
+
+  private Passing begin(OutboxState of, boolean usesChanges) {
     Outbox outbox = of.outbox;
     Positions.Scan scan = of.positions.scan();
     PendingStore.Content content =
-        of.need == OutboxState.Need.PASS && buffer.hasAny(outbox.oid())
-            ? PendingStore.Content.WAITING_KEYS
-            : PendingStore.Content.WAITING_EVENTS;
+        usesChanges ? PendingStore.Content.WAITING_KEYS : PendingStore.Content.WAITING_EVENTS;
     // A row is settled before the task forgets it, so the task's own list has to be read first.
     Predicate<RowKey> isSent = unsettled.snapshot(of.positions.closedUntil());
     return new Passing(
@@ -212,11 +214,13 @@ public final class Reader {
     return page.stream().findFirst();
   }
 
+  /** Such a page is read again at once, because its outbox has already had its turn. */
+  private boolean isOutdated(Passing pass) {
+    return pass.page.isDone() && ticker.nanos() - pass.startNanos > MAX_PAGE_AGE_NANOS;
+  }
+
   private State finish(Passing pass, List<SourceRecord> records)
       throws SQLException, InterruptedException {
-    if (pass.page.isDone() && ticker.nanos() - pass.startNanos > MAX_PAGE_AGE_NANOS) {
-      return IDLE;
-    }
     PendingStore.Page found = Results.of(pass.page).orElse(null);
     if (found == null) {
       pass.of.locked(ticker.nanos());
