@@ -139,7 +139,10 @@ final class Session implements SlotSession {
   public List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
     checks.throwIfFailed();
-    heartbeats.takeDelivered().ifPresent(this::delivered);
+    Optional<Heartbeats.Sent> delivered = heartbeats.takeDelivered();
+    if (delivered.isPresent()) {
+      delivered(delivered.get());
+    }
     if (heartbeats.isDue()) {
       long acknowledgedMicros = heartbeats.begin();
       Optional<RunOffset.Numbered> recorded =
@@ -158,7 +161,7 @@ final class Session implements SlotSession {
     return dispatcher.next(current);
   }
 
-  private void delivered(Heartbeats.Sent sent) {
+  private void delivered(Heartbeats.Sent sent) throws InterruptedException {
     Moment start = sent.round().start();
     acknowledged = sent.number();
     stream.delivered(sent.round(), Position.after(start.lsn(), start.micros(), config));

@@ -93,11 +93,8 @@ public final class LiveStream implements AutoCloseable {
 
   /** Returns the changes that have arrived, and waits for at most the given time if none has. */
   public List<SourceRecord> poll(long maxMillis) throws InterruptedException {
+    finishPreparing();
     try {
-      if (state instanceof Preparing preparing && preparing.result.isDone()) {
-        state = CLOSED;
-        Results.of(preparing.result).ifPresent(changes -> start(changes, preparing.lsn));
-      }
       if (state instanceof Open open) {
         return read(open, maxMillis);
       }
@@ -106,6 +103,17 @@ public final class LiveStream implements AutoCloseable {
     }
     ticker.sleep(maxMillis);
     return List.of();
+  }
+
+  private void finishPreparing() throws InterruptedException {
+    if (state instanceof Preparing preparing && preparing.result.isDone()) {
+      state = CLOSED;
+      try {
+        Results.of(preparing.result).ifPresent(changes -> start(changes, preparing.lsn));
+      } catch (SQLException | RuntimeException e) {
+        fail(describe(e), e);
+      }
+    }
   }
 
   private void start(LiveChanges changes, long lsn) {
@@ -176,7 +184,8 @@ public final class LiveStream implements AutoCloseable {
    * Lets the slot follow a round that Kafka has acknowledged, and opens the stream if it would be
    * of use. That is so if the round is recent, and the stream can therefore catch up at once.
    */
-  public void delivered(Round round, Position position) {
+  public void delivered(Round round, Position position) throws InterruptedException {
+    finishPreparing(); // During a backlog, the reader does not poll.
     boolean isRecent = ticker.nanos() - round.nanos() < MAX_LAG_NANOS;
     long lsn = round.start().lsn();
     if (state instanceof Open open && round.findings().streamFault() == null) {
