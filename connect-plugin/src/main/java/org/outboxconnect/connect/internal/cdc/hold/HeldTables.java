@@ -109,18 +109,18 @@ final class HeldTables {
         release.table.continueLoading();
       }
     }
-    HeldTable table = events.isEmpty() ? null : tableOf(events.get(0));
-    if (table != null && !table.isEmpty()) {
-      held.addAll(table.heldAmong(events.stream().mapToLong(Triage::aggregateHash)));
+    Release own = events.isEmpty() ? null : releaseOf(events.get(0));
+    if (own != null && !own.table.isEmpty()) {
+      held.addAll(own.table.heldAmong(events.stream().mapToLong(Triage::aggregateHash)));
     }
     return held;
   }
 
-  /** Returns the table of an event's installation, or null if the slot has lost its outbox. */
-  @Nullable HeldTable tableOf(CdcEvent event) {
+  /** Returns the release of an event's installation, or null if the slot has lost its outbox. */
+  @Nullable Release releaseOf(CdcEvent event) {
     for (Outbox outbox : outboxes) {
       if (outbox.oid() == event.rowKey().outbox()) {
-        return requireNonNull(byInstallation.get(outbox.installation())).table;
+        return requireNonNull(byInstallation.get(outbox.installation()));
       }
     }
     return null;

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 final class Release {
 
   private static final RowKey START = new RowKey(0, Long.MIN_VALUE, "");
+  private static final Comparator<RowKey> ORDER =
+      Comparator.comparingLong(RowKey::outbox).thenComparingLong(RowKey::position);
 
   final HeldTable table;
   private final String installation;
@@ -52,8 +55,14 @@ final class Release {
    */
   private final Set<String> explainedTopics = new HashSet<>();
 
-  private boolean isFirstPass = true;
-  private boolean hasDeferred;
+  /**
+   * The aggregates of the events that were listed behind the cursor, as in an earlier outbox. Their
+   * events ahead of it then wait for those, which only another pass can send.
+   */
+  private final Set<Long> passedAggregates = new HashSet<>();
+
+  private boolean mayDefer = true;
+  private boolean needsAnotherPass;
   private List<CdcEvent> inFlight = List.of();
 
   /** Whether the page in flight is the automatic retry of a parked event. */
@@ -70,6 +79,17 @@ final class Release {
   void startPass() {
     cursor = table.isEmpty() ? null : START;
     explainedTopics.clear();
+    passedAggregates.clear();
+  }
+
+  /** Lists events of one outbox. */
+  void list(List<HeldStore.NewRow> rows) throws SQLException {
+    table.add(rows);
+    for (HeldStore.NewRow row : rows) {
+      if (cursor != null && ORDER.compare(row.key(), cursor) <= 0) {
+        passedAggregates.add(row.aggregate());
+      }
+    }
   }
 
   boolean isInPass() {
@@ -89,6 +109,7 @@ final class Release {
       endPass();
       return List.of();
     }
+    needsAnotherPass |= entries.stream().anyMatch(entry -> passedAggregates.contains(entry.aggregate()));
     List<RowKey> free =
         entries.stream().filter(HeldStore.Entry::isFree).map(HeldStore.Entry::key).toList();
     if (free.isEmpty()) {
@@ -196,7 +217,7 @@ final class Release {
   }
 
   /**
-   * Decides whether to postpone an event from the session's first pass to a second pass. An event
+   * Decides whether to postpone an event to a second pass, which a session does only once. An event
    * is postponed if it is suspected of having caused an earlier task to fail, and this task has not
    * delivered any event yet.
    *
@@ -206,8 +227,8 @@ final class Release {
    * to lie in the event itself.
    */
   private boolean defers(CdcEvent event) {
-    boolean defers = isFirstPass && parking.delivery.isPremature(event);
-    hasDeferred |= defers;
+    boolean defers = mayDefer && parking.delivery.isPremature(event);
+    needsAnotherPass |= defers;
     return defers;
   }
 
@@ -276,9 +297,9 @@ final class Release {
   private void endPass() throws SQLException {
     cursor = null;
     table.loadAggregates();
-    isFirstPass = false;
-    if (hasDeferred) {
-      hasDeferred = false;
+    if (needsAnotherPass) {
+      needsAnotherPass = false;
+      mayDefer = false;
       startPass();
     }
   }

@@ -42,8 +42,8 @@ final class Sorter {
     if (events.isEmpty()) {
       return records;
     }
-    HeldTable table = tables.tableOf(events.get(0));
-    if (table == null) {
+    Release release = tables.releaseOf(events.get(0));
+    if (release == null) {
       // The rows of an outbox that the slot has just lost stay pending for their next relay.
       return records.stream().filter(ChangeEvents::isHeartbeat).toList();
     }
@@ -68,7 +68,7 @@ final class Sorter {
       }
     }
     if (!rows.isEmpty()) {
-      table.add(rows);
+      release.list(rows);
       parking.counters.held().add(rows.size());
     }
     return sendable;
@@ -88,10 +88,10 @@ final class Sorter {
 
   /** Lists and parks an event that has caused the task to fail. */
   void park(CdcEvent event, Culprit culprit) throws SQLException {
-    HeldTable table = tables.tableOf(event);
-    if (table != null) {
-      table.add(List.of(rowOf(event, Decision.QUEUE)));
-      culprit.recordIn(table.store, event.rowKey(), event.destination());
+    Release release = tables.releaseOf(event);
+    if (release != null) {
+      release.list(List.of(rowOf(event, Decision.QUEUE)));
+      culprit.recordIn(release.table.store, event.rowKey(), event.destination());
     }
   }
 
