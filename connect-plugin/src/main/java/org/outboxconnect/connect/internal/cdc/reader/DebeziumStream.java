@@ -125,7 +125,8 @@ public final class DebeziumStream implements ChangeStream {
     // cannot run SET on Debezium's replication connection. The user's options come last, so they
     // take precedence.
     settings.remove("database.options");
-    SessionSettings session = SessionSettings.BASE;
+    // Debezium's start takes a transaction ID, whose commit must not wait for a standby.
+    SessionSettings session = SessionSettings.BASE.with("synchronous_commit", "local");
     long senderTimeout = database.senderTimeoutMillis();
     long frozenAfter = CdcConnection.FROZEN_AFTER.toMillis();
     if (config.hasStandby() && (senderTimeout == 0 || senderTimeout > frozenAfter)) {
