@@ -97,6 +97,9 @@ final class PostgresRows {
   private ChangeEvents.@Nullable Table table;
   private int limit = 125;
 
+  /** Replaces all limits while more rows share a position than a page has. Otherwise it is 0. */
+  private int sharingRows;
+
   PostgresRows(CdcConnection database, Outbox outbox, ChangeEvents events, CdcConfig config) {
     this.database = database;
     this.outbox = outbox;
@@ -128,8 +131,8 @@ final class PostgresRows {
   private Optional<Page> page(Positions.Scan scan, Content content, Layout known)
       throws SQLException {
     boolean hasEvents = content != Content.WAITING_KEYS;
-    int rows = hasEvents ? limit : MAX_KEYS;
-    long maxPayload = rows == 1 ? Integer.MAX_VALUE : MAX_PAGE_BYTES / rows;
+    int rows = hasEvents ? Math.max(limit, sharingRows) : MAX_KEYS;
+    long maxPayload = rows == 1 || sharingRows > 0 ? Integer.MAX_VALUE : MAX_PAGE_BYTES / rows;
     // One more row shows whether the page is the last.
     Object[] parameters =
         hasEvents
@@ -154,8 +157,11 @@ final class PostgresRows {
     while (end < Math.min(rows, found.size()) && found.get(end).bytes <= maxPayload) {
       end++;
     }
-    if (hasEvents && end < found.size()) {
-      limit = nextLimit(found, end, maxPayload);
+    if (hasEvents) {
+      boolean isStuck =
+          end == rows && end < found.size() && found.get(end).position == found.get(0).position;
+      sharingRows = isStuck ? 2 * rows : 0;
+      limit = end < found.size() ? nextLimit(found, end, maxPayload) : limit;
     }
     return Optional.of(
         pageOf(
