@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -39,6 +40,11 @@ final class PostgresPendingStore implements PendingStore {
       SELECT EXISTS (SELECT FROM pg_replication_slots
         WHERE slot_name = ?::name AND database = current_database() AND plugin = 'pgoutput' AND wal_status <> 'lost')
       """;
+
+  /**
+   * The SQLSTATEs of exceeded resources, such as {@code temp_file_limit}, and of a cancellation.
+   */
+  private static final String OVER_A_LIMIT = "53...|54...|57014";
 
   private final CdcConnection database;
   private final Supplier<Findings> findings;
@@ -68,9 +74,11 @@ final class PostgresPendingStore implements PendingStore {
 
   @Override
   public void convert(Position offset) throws SQLException {
+    // Debezium's own offset does not say which slot and tables its connector has read.
+    Position delivered = offset.isFromDebezium() ? Position.NONE : offset;
     for (String installation : findings.get().activeInstallations()) {
       if (!database.one(IS_READABLE, row -> row.getBoolean(1), config.slot())
-          || !convert(installation, offset)) {
+          || !convert(installation, delivered)) {
         database.run(
             "SELECT %s.outbox_cdc_converted(?::text, false)".formatted(installation),
             config.slot());
@@ -98,8 +106,19 @@ final class PostgresPendingStore implements PendingStore {
     } catch (SQLException e) {
       if (Failures.isUnreadable(e)) {
         return false;
+      } else if (!String.valueOf(e.getSQLState()).matches(OVER_A_LIMIT)) {
+        throw e;
       }
-      throw e;
+      String problem =
+          "Cannot read what an earlier connector has left in slot [%s]: %s"
+              .formatted(config.slot(), e.getMessage());
+      if (findings.get().needsConversion()) {
+        throw new ConnectException(
+            problem
+                + ". No event is lost. [Hint: raise that limit for the connector's role, and restart the task]");
+      }
+      LOG.warn("{}. Its last events may be sent again", problem);
+      return true;
     }
   }
 
