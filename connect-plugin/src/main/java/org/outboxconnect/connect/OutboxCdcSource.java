@@ -7,17 +7,17 @@ import org.outboxconnect.connect.internal.cdc.SlotConnector;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Relays outbox events from a replication slot, which Debezium's PostgreSQL connector decodes. This
- * connector itself chooses the settings that delivery depends on, checks the database, and decides
- * where streaming resumes after a restart.
+ * Relays the pending rows of outboxes, with the help of a replication slot that Debezium's
+ * PostgreSQL connector decodes. This connector itself chooses the settings that delivery depends
+ * on, checks the database, and decides what is sent.
  */
 public final class OutboxCdcSource extends SlotConnector {
 
   static final String OVERVIEW_DOC =
       """
-      Relays the outboxes of [a full installation](../guides/install.md) from a replication slot, \
-      and [from the table](../operations/slot-recovery.md) whenever the slot is lost, stalled or \
-      behind a backlog. It runs Debezium's PostgreSQL connector and accepts Debezium's keys, such \
+      Relays the pending rows of [a full installation](../guides/install.md), in the order of the \
+      table. A replication slot tells it when to read and supplies their content, but [no event \
+      depends on the slot](../operations/slot-recovery.md). It runs Debezium's PostgreSQL connector and accepts Debezium's keys, such \
       as `database.sslmode` and `max.queue.size`.
 
       **Settings.** The connector supplies every value that delivery depends on, and rejects a \
@@ -26,9 +26,12 @@ public final class OutboxCdcSource extends SlotConnector {
       effect. With `tasks.max` above 1, [a second \
       task](../operations/failover.md#the-standby-task) stands by.
 
-      **Tables.** The publication decides what is relayed, so an outbox that joins it needs no \
-      connector change. Tables that lack the event columns are ignored. Only the slot that is \
-      registered for an outbox deletes or marks its delivered rows.
+      **Tables.** The connector relays the outboxes that are registered with its slot, so a new \
+      one needs no connector change. Its role needs `SELECT` on each, without row-level security. \
+      Validation refuses a publication that also has another outbox. If no outbox is registered \
+      with the slot, the connector streams it as [a second \
+      slot](../operations/slot-recovery.md#a-second-slot), which can neither park nor deliver \
+      exactly once.
 
       **Checks.** Validation, every connection and every heartbeat check the server, role, slot \
       and publication. They refuse a slot with the option `two_phase`, which carries events that \
@@ -38,9 +41,9 @@ public final class OutboxCdcSource extends SlotConnector {
       offset has not changed for 30 heartbeat intervals, so that the task reads the password \
       again.
 
-      **Resume position.** Streaming always starts at the slot. The stored offset only suppresses \
-      duplicates, and only if the slot contains its transaction. Otherwise, as after a restore, \
-      the connector reports a possible gap and sends everything in the slot. With \
+      **Resume position.** A task starts at the oldest pending row. With a transactional producer, \
+      it first settles the rows that its stored offset covers. If the database does not know that \
+      offset, as after a restore, the connector reports a possible gap. With \
       `exactly.once.support=required`, the task fails instead, until you delete the offsets.
 
       **Fast path.** With the Debezium of the full archive, the task waits on the socket instead \

@@ -257,7 +257,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   private Quarantine quarantineOrFail(CapturedRow row, Violation violation) {
     if (quarantine.isEmpty()) {
       throw new DataException(
-          "Cannot send %s: rule [%s], %s. [Hint: %s. To get past this event, %s; updating the row does not change the WAL]"
+          "Cannot send %s: rule [%s], %s. [Hint: %s. To get past this event, %s]"
               .formatted(
                   row,
                   violation.rule(),

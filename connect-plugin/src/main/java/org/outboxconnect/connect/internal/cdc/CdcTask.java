@@ -101,15 +101,7 @@ public final class CdcTask extends SourceTask {
             lock(started),
             started.usesTransactions(),
             parking);
-    Relay created = events.start(started, services, sessions(services));
-    ConnectorModel connector = new ConnectorModel(config.given());
-    GuardHost.setForThread(
-        new GuardHost(
-            connector.parks(),
-            config.isOneTable() ? row -> {} : new QuarantinedEvents(config)::keep,
-            new Remedies(connector).afterViolation(),
-            TopicCreator::createPredicted));
-    created.connect();
+    events.start(started, services, sessions(services, events)).connect();
   }
 
   /**
@@ -123,16 +115,18 @@ public final class CdcTask extends SourceTask {
     return config.taskIndex() == 0 ? ReaderLock.Fixed.READER : ReaderLock.Fixed.IDLE;
   }
 
-  private SlotSession.Opener sessions(TaskServices services) {
+  private SlotSession.Opener sessions(TaskServices services, RelaySource events) {
     boolean fast = FastPath.isUsable(config);
     SlotSession.Opener streaming =
-        () ->
-            new OneTableSession(
-                services,
-                new OneTableDatabase(
-                    config,
-                    (database, origin) ->
-                        DebeziumStream.start(config, fast, context, database, origin, true)));
+        () -> {
+          advise(events, false);
+          return new OneTableSession(
+              services,
+              new OneTableDatabase(
+                  config,
+                  (database, origin) ->
+                      DebeziumStream.start(config, fast, context, database, origin, true)));
+        };
     if (config.isOneTable()) {
       return streaming;
     }
@@ -141,7 +135,26 @@ public final class CdcTask extends SourceTask {
             PumpedStream.start(
                 DebeziumStream.start(config, fast, context, database, origin, false),
                 config.slot());
-    return () -> Session.open(services, new PostgresCdcStore(config, live), streaming);
+    return () -> {
+      advise(events, true);
+      return Session.open(services, new PostgresCdcStore(config, live), streaming);
+    };
+  }
+
+  /**
+   * Tells the guard and the source what the next session can do with an event that it cannot send.
+   * Without rows, it cannot park, so the guard has to validate each event itself.
+   */
+  private void advise(RelaySource events, boolean hasRows) {
+    ConnectorModel connector = new ConnectorModel(config.given());
+    Remedies remedies = new Remedies(connector, hasRows);
+    events.remedies = remedies;
+    GuardHost.setForThread(
+        new GuardHost(
+            hasRows && connector.parks(),
+            config.isOneTable() ? row -> {} : new QuarantinedEvents(config)::keep,
+            remedies.afterViolation(),
+            TopicCreator::createPredicted));
   }
 
   private Position storedOffset() {

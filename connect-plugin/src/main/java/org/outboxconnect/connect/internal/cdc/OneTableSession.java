@@ -97,6 +97,9 @@ final class OneTableSession implements SlotSession {
     startLsn = database.idlePosition();
     Position sent = services.progress().sent;
     delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
+    if (!config.isOneTable() && !delivered.isFrom(config)) {
+      delivered = Position.NONE;
+    }
     continuity = new Continuity(delivered, startLsn, database.walEnd().lsn(), notes);
     stream = database.stream(origin(startLsn));
     LOG.info(

@@ -41,8 +41,9 @@ final class RelaySource implements EventSource {
   private record Running(Delivery delivery, TaskServices services, Relay relay) {}
 
   final ChangeInspector inspector = new ChangeInspector();
+  volatile Remedies remedies;
   private final ConnectorModel connector;
-  private final Remedies remedies;
+
   private final boolean parks;
   private final boolean mayReroute;
   private volatile @Nullable String rerouted;
@@ -50,7 +51,7 @@ final class RelaySource implements EventSource {
 
   RelaySource(CdcConfig config) {
     this.connector = new ConnectorModel(config.given());
-    this.remedies = new Remedies(connector);
+    this.remedies = new Remedies(connector, true);
     this.parks = connector.parks();
     this.mayReroute = parks && !connector.hasOnlyKnownSmts();
   }

@@ -28,7 +28,7 @@ public record GuardHost(
       new GuardHost(
           false,
           row -> {},
-          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost",
+          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost; updating the row does not change the WAL",
           record -> {});
   private static final ThreadLocal<@Nullable GuardHost> CURRENT = new ThreadLocal<>();
 

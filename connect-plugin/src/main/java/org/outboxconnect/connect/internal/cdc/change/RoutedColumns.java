@@ -25,7 +25,14 @@ public final class RoutedColumns {
 
   private static final List<String> OF_AN_EVENT =
       List.of(
-          "id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers", "position");
+          "id",
+          "aggregate_type",
+          "aggregate_id",
+          "event_type",
+          "payload",
+          "headers",
+          "position",
+          "transient");
 
   private RoutedColumns() {}
 

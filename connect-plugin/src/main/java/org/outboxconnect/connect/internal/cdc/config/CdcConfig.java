@@ -163,7 +163,7 @@ public final class CdcConfig {
         ConfigDef.Type.BOOLEAN,
         false,
         null,
-        "Whether Debezium adds its `__debezium.context.*` headers to streamed events.");
+        "Whether Debezium adds its `__debezium.context.*` headers to the events that it has streamed. An event from the table lacks them, and can occur at any time.");
 
     OwnedSettings.addTo(new Group(database.keys, "Owned by the connector", Importance.LOW));
     return SendTimes.addTo(database.keys);

@@ -33,7 +33,7 @@ public final class OwnedSettings {
               "publication.autocreate.mode",
               "disabled",
               "Debezium would change which tables are published"),
-          new Owned("slot.drop.on.stop", "false", "the slot holds the undelivered events"),
+          new Owned("slot.drop.on.stop", "false", "the slot has to outlast the task"),
           new Owned("slot.stream.params", "", "they can filter the stream"),
           new Owned(
               "snapshot.mode",

@@ -5,14 +5,16 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /**
  * Builds the advice in a connector's errors, which tells the operator what to do about one event.
+ *
+ * @param hasRows false for the one-table setup and for a second slot, which cannot park
  */
-public record Remedies(ConnectorModel connector) {
+public record Remedies(ConnectorModel connector, boolean hasRows) {
 
   /** Returns the advice for an event that violates a rule, as an imperative clause. */
   public String afterViolation() {
     String name = connector.setting("name", "");
     if (connector.isOneTable()) {
-      return "set %s=quarantine until the event has passed, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost"
+      return "set %s=quarantine until the event has passed, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost; updating the row does not change the WAL"
           .formatted(policyKey());
     }
     return "run `outboxctl install --set %s=%s%s`%s"
@@ -29,9 +31,9 @@ public record Remedies(ConnectorModel connector) {
    * record was in flight.
    */
   public String afterRefusal() {
-    if (connector.parks()) {
+    if (hasRows && connector.parks()) {
       return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
-    } else if (connector.isOneTable()) {
+    } else if (!hasRows) {
       return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size)]";
     }
     return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
@@ -49,7 +51,9 @@ public record Remedies(ConnectorModel connector) {
   }
 
   private boolean canPark() {
-    return connector.parkingObstacle().isEmpty() && connector.transform("OutboxGuard").isPresent();
+    return hasRows
+        && connector.parkingObstacle().isEmpty()
+        && connector.transform("OutboxGuard").isPresent();
   }
 
   private String policyKey() {

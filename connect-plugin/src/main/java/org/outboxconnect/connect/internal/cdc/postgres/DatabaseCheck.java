@@ -46,11 +46,15 @@ public final class DatabaseCheck {
         WHERE pubname = ? AND schemaname || '.' || tablename = ANY (?::text[]) AND 'created_at' <> ALL (attnames)) AS lacking (command)
       """;
 
-  /** Lists the registered outboxes that concern the slot, and whether the role may read each. */
+  /**
+   * Lists the registered outboxes that concern the slot, each with a table that the role may not
+   * read.
+   */
   private static final String OUTBOXES =
       """
       SELECT outbox, schema_name, table_name, row_filter, is_served, needs_conversion,
-        has_any_column_privilege(outbox, 'SELECT') AND NOT row_security_active(outbox)
+        (SELECT min(own::regclass::text) FROM unnest(ARRAY[outbox, (? || '.outbox_held')::regclass, (? || '.outbox_unsettled')::regclass]) AS own
+         WHERE NOT has_any_column_privilege(own, 'SELECT') OR row_security_active(own))
       FROM %s.outbox_cdc_outboxes(?::text, ?::text)
       """;
 
@@ -182,7 +186,7 @@ public final class DatabaseCheck {
   }
 
   private record Listed(
-      Outbox outbox, boolean isServed, boolean needsConversion, boolean isReadable) {}
+      Outbox outbox, boolean isServed, boolean needsConversion, @Nullable String unreadable) {}
 
   private void findOutboxes(CdcConnection database, String installation, CdcConfig config)
       throws SQLException {
@@ -199,7 +203,9 @@ public final class DatabaseCheck {
                         row.getString(4)),
                     row.getBoolean(5),
                     row.getBoolean(6),
-                    row.getBoolean(7)),
+                    row.getString(7)),
+            installation,
+            installation,
             config.slot(),
             config.publication())) {
       String name = listed.outbox.plainName();
@@ -211,12 +217,12 @@ public final class DatabaseCheck {
       needsConversion |= listed.needsConversion;
       add(installation, "outbox", name);
       add(installation, "heartbeat", "");
-      if (!listed.isReadable) {
+      if (listed.unreadable != null) {
         problems.add(
             0,
             new Problem(
                 CdcConfig.USER,
-                "the role may not read every row of [%s]".formatted(name),
+                "the role may not read every row of [%s]".formatted(listed.unreadable),
                 "run outboxctl install, or schema/admin/1_roles.sql. If the table has row-level security, give the role BYPASSRLS"));
       }
     }
@@ -358,6 +364,14 @@ public final class DatabaseCheck {
     ConnectorModel connector = new ConnectorModel(config.given());
     String topicsKey = connector.ruleKey(ExplicitTopics.KEY);
     List<Problem> harmful = new ArrayList<>(unpublishedColumns(database, connector));
+    if (served.isEmpty() && !unserved.isEmpty() && config.requiresExactlyOnce()) {
+      harmful.add(
+          new Problem(
+              "exactly.once.support",
+              "no outbox is registered with slot [%s], and a second slot can repeat events after a restart"
+                  .formatted(config.slot()),
+              "remove this key, or use the outbox's own slot"));
+    }
     for (String installation : activeInstallations) {
       if (!connector.parks()
           && !PostgresHeldStore.aggregates(database, installation, config.slot(), Long.MIN_VALUE, 1)

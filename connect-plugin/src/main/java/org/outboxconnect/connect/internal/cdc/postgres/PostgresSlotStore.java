@@ -72,6 +72,8 @@ final class PostgresSlotStore implements SlotStore, AutoCloseable {
     } catch (SQLException e) {
       if (Failures.lacksWal(e)) {
         inEachInstallation("outbox_cdc_undecodable(?::text)", config.slot());
+      } else {
+        DatabaseCheck.requireReplication(database, config); // Its error names the cause.
       }
       throw e;
     }
