@@ -39,7 +39,7 @@ class OldSchemaIT {
       if (!hasSlot) {
         database.run("SELECT pg_drop_replication_slot('outbox')");
       }
-      database.run(STATE_VERSION.formatted(36), "SELECT outbox_write('order', 'a', 'Placed', '1')");
+      database.run(STATE_VERSION.formatted(45), "SELECT outbox_write('order', 'a', 'Placed', '1')");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         assertThatThrownBy(() -> task.await(1)).hasMessageContaining("run outboxctl install");

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.OneTableOutboxSource;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
@@ -67,8 +68,12 @@ public final class CdcDatabase implements AutoCloseable {
     return server;
   }
 
+  DataSource dataSource() {
+    return server.dataSource(name);
+  }
+
   Connection connect() throws SQLException {
-    return server.dataSource(name).getConnection();
+    return dataSource().getConnection();
   }
 
   /** Starts the server after a test has stopped it. */

@@ -54,7 +54,7 @@ class CdcValidationIT {
           column.truncate.to.9.chars             | .*.payload     | columns
           skipped.operations                     | c,u,d,t        | every insert is an event
           snapshot.mode                          | when_needed    | no_data
-          slot.drop.on.stop                      | true           | undelivered
+          slot.drop.on.stop                      | true           | outlast
           slot.stream.params                     | messages=false | filter
           lsn.flush.mode                         | connector_and_driver | acknowledged
           publication.autocreate.mode            | filtered       | disabled

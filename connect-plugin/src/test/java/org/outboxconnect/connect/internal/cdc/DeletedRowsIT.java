@@ -3,15 +3,24 @@ package org.outboxconnect.connect.internal.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
+import jakarta.persistence.Column;
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
+import jakarta.persistence.Table;
 import java.sql.SQLException;
+import java.util.UUID;
+import org.hibernate.Session;
+import org.hibernate.SessionFactory;
+import org.hibernate.annotations.ColumnTransformer;
+import org.hibernate.jpa.HibernatePersistenceConfiguration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A program inserts and deletes its rows in one transaction, as users of Debezium do, and also
- * calls {@code outbox_write} for the same aggregate.
+ * A program inserts and deletes its rows in one transaction, as users of Debezium do. It uses SQL
+ * and Hibernate, and also calls {@code outbox_write} for the same aggregate.
  */
 @Tag("extended")
 class DeletedRowsIT {
@@ -22,11 +31,37 @@ class DeletedRowsIT {
 
   @AutoClose private CdcDatabase database;
 
+  @AutoClose private SessionFactory hibernate;
+
   private int written;
+
+  /** The entity of a service that was written for Debezium's router. */
+  @Entity
+  @Table(name = "outbox")
+  static class Event {
+    @Id UUID id = UUID.randomUUID();
+
+    @Column(name = "aggregate_type")
+    String aggregateType = "order";
+
+    @Column(name = "aggregate_id")
+    String aggregateId = "a";
+
+    @Column(name = "event_type")
+    String eventType = "Placed";
+
+    @ColumnTransformer(write = "?::jsonb")
+    String payload;
+  }
 
   @BeforeEach
   void create() throws SQLException {
     database = new CdcDatabase();
+    hibernate =
+        new HibernatePersistenceConfiguration("service")
+            .managedClass(Event.class)
+            .property("jakarta.persistence.nonJtaDataSource", database.dataSource())
+            .createEntityManagerFactory();
   }
 
   @Test
@@ -41,6 +76,22 @@ class DeletedRowsIT {
       database.awaitStreaming(task);
       writeOrders();
 
+      assertDeliversAll(task, 1);
+    }
+  }
+
+  /** That is what {@code outboxctl spill} does; {@code SpillCommandIT} runs the command. */
+  @Test
+  void should_lose_and_reorder_nothing_if_the_slot_of_a_stopped_connector_is_dropped()
+      throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      database.awaitStreaming(task);
+    }
+    writeOrders();
+    database.dropSlots();
+    writeOrders();
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       assertDeliversAll(task, 1);
     }
   }
@@ -86,7 +137,21 @@ class DeletedRowsIT {
           INSERT_AND_DELETE.formatted(++written)
               + WRITE.formatted(++written)
               + INSERT_AND_DELETE.formatted(++written));
+      hibernate.inTransaction(session -> {
+        persistAndRemove(session);
+        session.flush();
+        session.doWork(connection -> CdcDatabase.run(connection, WRITE.formatted(++written)));
+        persistAndRemove(session);
+        persistAndRemove(session);
+      });
     }
+  }
+
+  private void persistAndRemove(Session session) {
+    Event event = new Event();
+    event.payload = Integer.toString(++written);
+    session.persist(event);
+    session.remove(event);
   }
 
   private void assertDeliversAll(DrivenCdcTask task, int first) throws Exception {

@@ -67,7 +67,9 @@ class LiveEventsIT {
   @ParameterizedTest
   @ValueSource(ints = {14, 19})
   void should_leave_one_entry_in_pg_stat_statements_for_all_passes(int major) throws Exception {
-    String ofRelay = "FROM pg_stat_statements WHERE userid = 'relay'::regrole";
+    // The bare SELECT keeps a connection alive, and first runs after five seconds.
+    String ofRelay =
+        "FROM pg_stat_statements WHERE userid = 'relay'::regrole AND query <> 'SELECT'";
     try (CdcDatabase database =
         new CdcDatabase(
             "statements " + major,

@@ -190,7 +190,9 @@ class ObstaclesIT {
   @ValueSource(
       strings = {
         "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
-        "REVOKE SELECT ON outbox FROM outbox_relay"
+        "REVOKE SELECT ON outbox FROM outbox_relay",
+        "ALTER TABLE outbox_held ENABLE ROW LEVEL SECURITY",
+        "REVOKE SELECT ON outbox_unsettled FROM outbox_relay"
       })
   void should_fail_with_the_remedy_if_the_role_may_not_read_every_row(String change)
       throws Exception {

@@ -1,14 +1,17 @@
 package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
 import java.sql.SQLException;
 import java.util.Map;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.smt.OutboxGuard;
 
 /** A publication has outboxes that are registered with another slot. */
 @Tag("extended")
@@ -39,6 +42,22 @@ class OtherSlotsIT {
       assertThat(second.await(6)).isEqualTo(range(1, 6));
     }
     assertThat(database.pending()).containsExactly(6);
+  }
+
+  @Test
+  void should_fail_at_an_invalid_event_of_a_second_slot_instead_of_parking_it() throws Exception {
+    database.run(
+        "SELECT pg_create_logical_replication_slot('second', 'pgoutput')",
+        "SELECT outbox_write('order', 'a', 'E', to_jsonb(repeat('x', 5000)))");
+
+    try (DrivenCdcTask task = new DrivenCdcTask(database.parking("slot.name", "second"));
+        OutboxGuard<SourceRecord> guard = new OutboxGuard<>()) {
+      guard.configure(Map.of("on.violation", "park", "payload.max.bytes", "4096"));
+      task.await(1);
+
+      assertThatThrownBy(() -> guard.apply(task.events.getFirst()))
+          .hasMessageContainingAll("record-size", "on.violation=quarantine");
+    }
   }
 
   @Test

@@ -8,7 +8,6 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +60,8 @@ class ResumeIT {
       offset.keySet().removeIf(key -> key.startsWith("outbox_"));
     }
 
-    // An offset of Debezium's own connector covers only its own transaction.
-    List<Integer> expected = new ArrayList<>(isDebeziums ? range(1, 3) : List.of());
-    expected.addAll(range(delivered + 1, 7));
+    // An offset of Debezium's own connector does not say which tables it has read.
+    List<Integer> expected = range(isDebeziums ? 1 : delivered + 1, 7);
 
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
       assertThat(task.await(expected.size())).isEqualTo(expected);

@@ -51,6 +51,11 @@ class DiscoveryIT {
   @RegisterExtension static final WatchedServer DATABASE = WatchedServer.after(Sql.MONITOR);
 
   private static final String EVENT = "00000000-0000-0000-0000-000000000042";
+
+  /** Removes the pending rows, as only a relay may. */
+  private static final String DELIVER =
+      "BEGIN; SET LOCAL outbox.marking = on; DELETE FROM outbox; COMMIT";
+
   private static final String APPEND =
       "SELECT outbox_append('order', '%s', 'OrderPlaced', '{}', '{}', %s::uuid)";
 
@@ -107,7 +112,7 @@ class DiscoveryIT {
     assertThat(kinds(poll())).contains(Condition.OLDEST_UNPUBLISHED_TOO_OLD);
     assertThat(poll().outboxes().get(0).outbox().sample().status().problemCode())
         .isEqualTo("relay_unknown");
-    sql("DELETE FROM outbox");
+    sql(DELIVER);
 
     sql("REVOKE outbox_monitor FROM monitor");
     assertThat(check(poll()).line())
@@ -222,7 +227,7 @@ class DiscoveryIT {
       Sql.run(report, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       sql(
           "SELECT count(outbox_write('order', 'o-1', 'OrderPlaced', '{}')) FROM generate_series(1, 12000)",
-          "DELETE FROM outbox",
+          DELIVER,
           "VACUUM outbox");
       int process = report.unwrap(PGConnection.class).getBackendPID();
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.it.failure.WorkerLog;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 
@@ -45,71 +46,63 @@ class AlteredSequenceIT {
   /** With the larger number, the sequence passes its old value before the relay sees it. */
   @ParameterizedTest
   @ValueSource(ints = {BACKLOG / 2, 3 * BACKLOG})
-  void should_keep_the_order_of_the_slot_after_a_restart_during_a_backlog(int eventsAfterRestart)
+  void should_report_a_restart_during_a_backlog_and_send_each_event_once(int eventsAfterRestart)
       throws Exception {
     try (Connection service = PIPELINE.service()) {
       commit(BACKLOG, List.of(service));
-      PIPELINE.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
       PIPELINE.createConnector();
       awaitSettledAndStreaming();
-      assertThat(PIPELINE.texts("SELECT baseline FROM outbox_baselines"))
-          .containsExactly(Integer.toString(BACKLOG));
+
       PIPELINE.stopConnector();
       commit(BACKLOG, List.of(service));
-
       PIPELINE.run(SEQUENCE + "RESTART");
-      commit(eventsAfterRestart, List.of(service));
-      List<String> problems = PIPELINE.texts(PROBLEM);
+      Orders later = new Orders(PIPELINE);
+      for (int n = 0; n < eventsAfterRestart; n++) {
+        later.commit(service, "order");
+      }
+      assertThat(PIPELINE.texts(PROBLEM)).containsExactly("sequence_restarted");
       PIPELINE.rest().resume(CONNECTOR);
-
       awaitSettledAndStreaming();
       commit(BACKLOG, List.of(service));
       PIPELINE.awaitSettled();
-      new Parking(PIPELINE).awaitConfirmation();
+
       orders.requireCommitOrder();
-      assertThat(problems).containsExactly("sequence_restarted");
+      later.requireCommitOrder();
       PIPELINE.awaitStatus("problem IS NULL");
     }
   }
 
   @Test
-  void should_keep_the_order_of_the_slot_with_a_cache_also_after_a_lost_slot() throws Exception {
-    PIPELINE.run(SEQUENCE + "CACHE 100");
+  void should_send_nothing_with_a_cache_and_deliver_as_soon_as_it_is_removed() throws Exception {
     PIPELINE.createConnector();
     PIPELINE.awaitStreaming();
     try (Connection first = PIPELINE.service();
         Connection second = PIPELINE.service();
         Connection third = PIPELINE.service()) {
       List<Connection> sessions = List.of(first, second, third);
-      commit(BACKLOG, sessions);
-      PIPELINE.awaitSettled();
-      orders.requireCommitOrder();
-
-      PIPELINE.stopConnector();
+      PIPELINE.run(SEQUENCE + "CACHE 100");
       Orders unordered = new Orders(PIPELINE);
-      for (Connection session : sessions.reversed()) {
+      for (Connection session : sessions) {
         unordered.commit(session, "order");
       }
-      PIPELINE.run(DROP_SLOT);
-      PIPELINE.rest().resume(CONNECTOR);
-      awaitSettledAndStreaming();
-      assertThat(unordered.awaitPublished().get("order")).containsExactlyInAnyOrder("1", "2", "3");
+      WorkerLog log = new WorkerLog(PIPELINE);
+      Wait.require(
+          "the relay to refuse the cache",
+          CdcPipeline.GENEROUS,
+          () -> log.count("wait, because its sequence") > 0);
+      assertThat(PIPELINE.texts(PROBLEM)).containsExactly("sequence_cached");
+      assertThat(PIPELINE.texts("SELECT id FROM outbox")).hasSize(3);
 
-      // The sessions still have positions from before the new slot.
-      commitOneByOne(sessions);
-      PIPELINE.stopConnector();
+      PIPELINE.run(SEQUENCE + "CACHE 1");
       commit(BACKLOG, sessions);
-      assertThat(PIPELINE.texts("SELECT max(position) <= 300 FROM outbox")).containsExactly("t");
-      PIPELINE.rest().resume(CONNECTOR);
-      awaitSettledAndStreaming();
-    }
+      PIPELINE.awaitSettled();
 
-    new Parking(PIPELINE).awaitConfirmation();
-    orders.requireCommitOrder();
-    assertThat(PIPELINE.texts(PROBLEM)).containsExactly("sequence_cached");
+      assertThat(unordered.awaitPublished().get("order")).containsExactlyInAnyOrder("1", "2", "3");
+      orders.requireCommitOrder();
+      PIPELINE.awaitStatus("problem IS NULL");
+    }
   }
 
-  /** Polling has no other source of the order than the positions, so it refuses a cache. */
   @Test
   void should_report_a_cache_under_polling_and_deliver_as_soon_as_it_is_removed() throws Exception {
     PIPELINE.run(DROP_SLOT);
@@ -144,16 +137,6 @@ class AlteredSequenceIT {
   private void commit(int events, List<Connection> sessions) throws SQLException {
     for (int n = 0; n < events; n++) {
       orders.commit(sessions.get(n % sessions.size()), "order-" + n % 5);
-    }
-  }
-
-  /** Waits for each event, so that the relay has passed the positions of the earlier sessions. */
-  private void commitOneByOne(List<Connection> sessions) throws SQLException {
-    for (int round = 0; round < 5; round++) {
-      for (Connection session : sessions) {
-        orders.commit(session, "single");
-        PIPELINE.awaitSettled();
-      }
     }
   }
 

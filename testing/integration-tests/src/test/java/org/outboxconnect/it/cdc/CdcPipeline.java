@@ -283,7 +283,8 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     }
     run(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
-        "TRUNCATE outbox, outbox_slots, outbox_baselines, outbox_unsettled, outbox_held_discards",
+        "SET outbox.marking = on", // allows the removal of pending rows
+        "TRUNCATE outbox, outbox_slots, outbox_unsettled, outbox_runs, outbox_run_rows",
         "TRUNCATE outbox_held, outbox_held_slots, outbox_quarantined, outbox_relay_topics",
         "UPDATE outbox_registry SET publish_errors = 0, publish_error = NULL",
         "SELECT outbox_set_relay('unknown'), outbox_clear_gap()");
@@ -311,10 +312,16 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     awaitRow("SELECT 1 WHERE NOT EXISTS (SELECT FROM outbox WHERE published_at IS NULL)");
   }
 
-  /** Waits until the connector reads its slot, and the slot supplies every new event. */
+  /** Waits until the connector's stream has caught up with the WAL. */
   public void awaitStreaming() {
+    awaitStreaming(1);
+  }
+
+  /** The same for this number of slots. */
+  void awaitStreaming(int slots) {
     awaitRow(
-        "SELECT 1 FROM outbox_baselines JOIN pg_replication_slots USING (slot_name) WHERE active AND wal_status <> 'lost' AND baseline IS NOT NULL");
+        "SELECT 1 FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid WHERE slot_type = 'logical' AND state = 'streaming' HAVING count(*) >= "
+            + slots);
   }
 
   /** The possible gap that outbox_status shows for the default outbox; empty if there is none. */

@@ -265,7 +265,7 @@ class ChainFailuresIT {
     }
 
     @Test
-    void should_park_an_event_again_that_was_stored_without_a_column() throws Exception {
+    void should_release_an_event_with_a_column_that_was_published_later() throws Exception {
       pipeline.create(connector(CDC).with("transforms.guard.aggregate.types", other));
       write(type, "'a'", 1, 1, "valid");
       awaitParked("aggregate-type-not-listed");
@@ -279,9 +279,7 @@ class ChainFailuresIT {
       pipeline.reconfigure(timed);
 
       pipeline.run("SELECT outbox_release()");
-      awaitParked("DataException");
-      write(type, "'b'", 2, 2, "valid");
-      assertThat(delivered(type, 1)).containsExactly(2);
+      assertThat(delivered(type, 1)).containsExactly(1);
     }
   }
 }

@@ -90,16 +90,11 @@ final class CountingWriters implements AutoCloseable {
     Wait.require("the rows to be settled", limit, () -> pipeline.watch(pending).isEmpty());
   }
 
-  /** Waits until each slot is being read, and rows above its baseline have been settled. */
-  void awaitStreaming(int slots) {
-    pipeline.awaitRow(
-        """
-        SELECT 1 FROM outbox_baselines JOIN pg_replication_slots USING (slot_name)
-        WHERE active AND wal_status = 'reserved' AND %s > baseline + 40
-          AND NOT EXISTS (SELECT FROM outbox WHERE position <= baseline + 20 AND published_at IS NULL AND aggregate_type = '%s')
-        HAVING count(*) = %d
-        """
-            .formatted(LAST_POSITION, type, slots));
+  /** Waits until each slot is being streamed, and further rows have been settled. */
+  void awaitStreaming(int slots) throws SQLException {
+    pipeline.awaitStreaming(slots);
+    SlotFault.awaitFurtherEvents(pipeline);
+    awaitSettled(GENEROUS);
   }
 
   /** Ends the writers, and requires all their events in order. Returns the number of duplicates. */

@@ -46,6 +46,7 @@ class DatabaseTlsIT {
     install(right);
     assertThat(errors(trusting(other))).isPositive();
     PIPELINE.create(trusting(right));
+    PIPELINE.awaitStreaming();
     PIPELINE.write(List.of(OutboxEvent.of("Secret", "1", "Happened", "{}")));
 
     try (TopicReader reader = PIPELINE.reader("Secret.events")) {

@@ -40,7 +40,10 @@ class EventRouterTrapsIT {
         captured.with("transforms", "outbox").without("transforms.outbox.predicate"));
 
     PIPELINE.run(
-        "TRUNCATE outbox", "TRUNCATE outbox", "ALTER PUBLICATION outbox SET (publish = 'insert')");
+        "UPDATE outbox SET published_at = now()",
+        "TRUNCATE outbox",
+        "TRUNCATE outbox",
+        "ALTER PUBLICATION outbox SET (publish = 'insert')");
     write("Truncated");
     assertThat(PIPELINE.awaitFailure()).contains("io.debezium.transforms.outbox.EventRouter");
 

@@ -37,6 +37,7 @@ class HealingIT {
       try (CountingWriters writers = new CountingWriters(PIPELINE, "Open", "write");
           TopicReader reader = PIPELINE.reader("Open.events")) {
         reader.await(10);
+        PIPELINE.awaitStreaming();
         try (Connection other = PIPELINE.stack().postgres().connect();
             Statement statement = other.createStatement()) {
           other.setAutoCommit(false);
@@ -126,7 +127,7 @@ class HealingIT {
     try (CountingWriters writers = new CountingWriters(pipeline, type, "write", "append");
         TopicReader reader = pipeline.reader(type + ".events")) {
       reader.await(10);
-
+      pipeline.awaitStreaming(slots);
       fault.cause(pipeline);
 
       writers.awaitSettled(GENEROUS);

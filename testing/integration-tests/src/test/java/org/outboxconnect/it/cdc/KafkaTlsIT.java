@@ -79,7 +79,7 @@ class KafkaTlsIT {
     lines.putAll(exactlyOnce());
     try (FurtherWorker worker = worker("once", lines, PASSWORD);
         ConnectCluster group = worker.start()) {
-      create(group, connectorWithASlot("once").with("exactly.once.support", "required"));
+      create(group, exactlyOnceConnector("once"));
       PIPELINE.write(List.of(OutboxEvent.of("Once", "1", "Happened", "{}")));
 
       assertThat(awaitEvents("Once")).isEqualTo(1);
@@ -144,12 +144,7 @@ class KafkaTlsIT {
     lines.put("consumer.default.api.timeout.ms", "5000"); // in place of a minute
     try (FurtherWorker worker = worker("deaf", lines, PASSWORD);
         ConnectCluster group = worker.start()) {
-      group
-          .rest()
-          .create(
-              connectorWithASlot("deaf")
-                  .with("exactly.once.support", "required")
-                  .secretsFolder(group.secretsFolder()));
+      group.rest().create(exactlyOnceConnector("deaf").secretsFolder(group.secretsFolder()));
 
       Wait.require(
           "the task to fail", CdcPipeline.GENEROUS, () -> group.rest().status("deaf").failed());
@@ -190,6 +185,13 @@ class KafkaTlsIT {
         .named(name)
         .with("topic.prefix", name)
         .with("slot.name", name);
+  }
+
+  /** Only the outbox's own slot supports it. */
+  private static ConnectorFile exactlyOnceConnector(String name) throws Exception {
+    return connectorWithASlot(name)
+        .with("slot.name", "outbox")
+        .with("exactly.once.support", "required");
   }
 
   private static void create(ConnectCluster group, ConnectorFile connector) {

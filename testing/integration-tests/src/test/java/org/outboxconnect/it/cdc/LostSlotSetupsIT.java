@@ -70,6 +70,7 @@ class LostSlotSetupsIT {
       for (String topic : List.of("lost-kinds", "lost-invalid")) {
         PIPELINE.stack().broker().createTopic(topic + ".events", 1);
       }
+      PIPELINE.awaitStreaming();
       writeEveryKind("lost-kinds");
       PIPELINE.awaitSettled();
       parking.awaitConfirmation();

@@ -29,6 +29,10 @@ import org.outboxconnect.stack.process.Wait;
 class OutboxGuardIT {
 
   private static final int LIMIT = 20_000;
+
+  /** Debezium's own class marks no row, and a pending one cannot be removed. */
+  private static final String MARK_ALL = "UPDATE outbox SET published_at = now()";
+
   private static final String QUARANTINED = "records-quarantined-total ";
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
@@ -149,7 +153,8 @@ class OutboxGuardIT {
     ConsumerRecord<byte[], byte[]> record = quarantined(id);
     assertThat(text(record, "outbox.aggregate_type")).isEqualTo("my basket");
 
-    PIPELINE.run("DELETE FROM outbox WHERE id = '%s'".formatted(text(record, "outbox.id")));
+    PIPELINE.run(
+        MARK_ALL, "DELETE FROM outbox WHERE id = '%s'".formatted(text(record, "outbox.id")));
     try (Connection service = PIPELINE.service();
         PreparedStatement write =
             service.prepareStatement(
@@ -230,8 +235,7 @@ class OutboxGuardIT {
   void should_warn_and_go_on_when_the_outbox_is_truncated() throws Exception {
     PIPELINE.run(
         "ALTER PUBLICATION outbox SET (publish = 'insert, truncate')",
-        // Another test can have left a row without an ID, which cannot be listed as removed.
-        "UPDATE outbox SET id = gen_random_uuid() WHERE id IS NULL",
+        MARK_ALL,
         "TRUNCATE outbox",
         "ALTER PUBLICATION outbox SET (publish = 'insert')");
     ROWS.insert("AfterTruncate", "{}");

@@ -104,23 +104,14 @@ class OvertakingIT {
     @ParameterizedTest
     @EnumSource(names = {"WRITE_FUNCTION", "APPEND_FUNCTION"})
     @Tag("extended")
-    void should_send_a_row_once_that_has_moved_across_the_baseline(OvertakenWriter writer)
+    void should_send_a_row_once_that_has_moved_while_the_relay_was_stopped(OvertakenWriter writer)
         throws Exception {
       Orders orders = new Orders(PIPELINE);
-      PIPELINE.stopConnector();
-      try (Connection earlier = PIPELINE.service();
-          Connection slow = PIPELINE.service();
+      try (Connection slow = PIPELINE.service();
           Connection fast = PIPELINE.service()) {
-        // The relay takes a finite baseline only when the writers have ended that were open at its
-        // start. So the slow writer begins after that start, while another one delays the baseline.
-        writer.append(earlier, orders.type, "undone", "0");
         orders.commit(fast, "order");
-        PIPELINE.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
-        resume(PIPELINE);
-        new Parking(PIPELINE).awaitConfirmation();
         writer.append(slow, orders.type, "order", "3");
-        earlier.rollback();
-        PIPELINE.awaitRow("SELECT 1 FROM outbox_baselines WHERE baseline < 1e18");
+        new Parking(PIPELINE).awaitConfirmation();
         PIPELINE.stopConnector();
         orders.commit(fast, "order");
         changeAndCommit(slow, "order", "3");
@@ -129,7 +120,7 @@ class OvertakingIT {
       }
       assertThat(
               PIPELINE.texts(
-                  "SELECT payload FROM outbox, outbox_baselines WHERE published_at IS NULL AND first_position <= baseline AND baseline < position"))
+                  "SELECT payload FROM outbox WHERE published_at IS NULL AND first_position < position"))
           .containsExactly("3");
 
       resume(PIPELINE);
@@ -151,7 +142,7 @@ class OvertakingIT {
       ShardSet shards = new ShardSet(PIPELINE, 2);
       shards.replaceTheOnlyRelay();
       shards.createConnectors();
-      PIPELINE.awaitRow("SELECT 1 FROM outbox_baselines HAVING count(baseline) = 2");
+      PIPELINE.awaitStreaming(2);
 
       requireUndisturbedStream(PIPELINE);
     }
@@ -173,7 +164,6 @@ class OvertakingIT {
           "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     }
 
-    /** Frequent heartbeats make the relay search for missed rows during the writes. */
     @Test
     void should_stream_moved_rows_once() throws Exception {
       PIPELINE.reconfigure(CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
@@ -312,16 +302,13 @@ class OvertakingIT {
     }
   }
 
-  /** Moves rows while the slots work, and requires that no relay takes one for a missed row. */
+  /** Moves rows while the slots work, and requires that no stream is closed. */
   private static void requireUndisturbedStream(CdcPipeline pipeline) throws Exception {
     Orders orders = new Orders(pipeline);
     Parking parking = new Parking(pipeline);
     WorkerLog log = new WorkerLog(pipeline);
     parking.awaitConfirmation();
     long sessions = log.count("Streaming slot [");
-    long missed = log.count("The slot has missed");
-    String baselines = "SELECT baseline FROM outbox_baselines ORDER BY slot_name";
-    List<String> before = pipeline.texts(baselines);
 
     for (OvertakenWriter writer : List.of(CLIENT, APPEND_FUNCTION, PLAIN_INSERT)) {
       orders.overtake(writer, 200);
@@ -331,9 +318,9 @@ class OvertakingIT {
     parking.awaitConfirmation();
     orders.requireCommitOrder();
     assertThat(orders.moves()).as("moves").isGreaterThan(300);
-    assertThat(log.count("The slot has missed")).as("missed rows").isEqualTo(missed);
+
     assertThat(log.count("Streaming slot [")).as("sessions").isPositive().isEqualTo(sessions);
-    assertThat(pipeline.texts(baselines)).isEqualTo(before);
+
     assertThat(pipeline.texts("SELECT id FROM outbox_unsettled")).isEmpty();
     assertThat(pipeline.texts("SELECT problem FROM outbox_status")).containsOnlyNulls();
   }

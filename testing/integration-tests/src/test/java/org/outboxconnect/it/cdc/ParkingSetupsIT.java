@@ -5,8 +5,6 @@ import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
@@ -214,49 +211,6 @@ class ParkingSetupsIT {
       try (TopicReader reader = PIPELINE.reader("Small.events")) {
         Parking.requireInOrder(reader, List.of(2));
       }
-    }
-  }
-
-  @Nested
-  class With_a_standby {
-
-    @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(19);
-
-    /**
-     * The standby has the event but not its held copy, so a promotion needs the slot to repeat it.
-     */
-    @Test
-    void should_not_confirm_a_held_event_until_the_standby_has_its_copy() throws Exception {
-      Parking parking = new Parking(PIPELINE);
-      PostgresServer primary = PIPELINE.stack().postgres();
-      PIPELINE.create(parking.connector(PRESET));
-      PostgresServer standby = primary.startStandby();
-      primary.holdFailoverSlotsFor(standby);
-      parking.awaitConfirmation();
-      String afterEvent;
-      try (Connection locker = PIPELINE.superuser();
-          Statement statement = locker.createStatement()) {
-        locker.setAutoCommit(false);
-        statement.execute("LOCK outbox_held IN SHARE MODE");
-        parking.write("outbox_write", "Copied", "a", 1, Parking.INVALID_BYTES);
-        afterEvent = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
-        parking.write("outbox_write", "Copied", "b", 2, 10);
-        String end = PIPELINE.texts("SELECT pg_current_wal_flush_lsn()").get(0);
-        parking.await(
-            "EXISTS (SELECT FROM pg_locks WHERE relation = 'outbox_held'::regclass AND NOT granted)");
-        parking.await("(SELECT min(sent_lsn) FROM pg_stat_replication) >= '%s'".formatted(end));
-        standby.kill();
-        locker.rollback();
-      }
-      parking.awaitHeld(1);
-
-      assertThat(
-              Wait.until(
-                  Duration.ofSeconds(4), () -> parking.holds(Parking.isConfirmed(afterEvent))))
-          .isFalse();
-
-      standby.start();
-      parking.await(Parking.isConfirmed(afterEvent));
     }
   }
 }

@@ -52,8 +52,6 @@ class RetainedMarksIT {
     PIPELINE.stack().broker().kill();
     write("Blocked", 1);
     PIPELINE.write(List.of(OutboxEvent.of("Blocked", "one", "Happened", "7")));
-    String end = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
-    awaitReplyAfterReading(end);
 
     Wait.require(
         "a publish error",
@@ -65,22 +63,6 @@ class RetainedMarksIT {
     awaitAllMarked("Blocked");
     try (TopicReader reader = PIPELINE.reader("Blocked.events")) {
       assertThat(reader.awaitText("7")).extracting(TopicReader::value).startsWith("0", "0");
-    }
-  }
-
-  /** The relay has read up to {@code end} and has answered the server twice since. */
-  private static void awaitReplyAfterReading(String end) throws SQLException {
-    String reply = "SELECT reply_time FROM pg_stat_replication WHERE sent_lsn >= '%s'";
-    Wait.require(
-        "the relay to read",
-        CdcPipeline.GENEROUS,
-        () -> !PIPELINE.watch(reply.formatted(end)).isEmpty());
-    for (int answer = 0; answer < 2; answer++) {
-      String last = PIPELINE.texts(reply.formatted(end)).get(0);
-      Wait.require(
-          "the relay to answer",
-          CdcPipeline.GENEROUS,
-          () -> !PIPELINE.watch(reply.formatted(end)).contains(last));
     }
   }
 

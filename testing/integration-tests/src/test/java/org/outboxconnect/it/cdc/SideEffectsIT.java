@@ -126,9 +126,9 @@ class SideEffectsIT {
     assertThat(faults.log()).doesNotContain("Another instance has closed the pool");
   }
 
-  /** Without heartbeats, no offset passes the parked event, so the slot repeats it. */
+  /** Without heartbeats, no offset passes the parked event. */
   @Test
-  void should_omit_a_discarded_event_that_the_slot_repeats_and_send_its_replay() throws Exception {
+  void should_omit_a_discarded_event_and_send_its_replay() throws Exception {
     Path outage = Files.createFile(folder.resolve("outage"));
     UUID discarded = parking.write("outbox_write", type, "a", 1, 10);
     PIPELINE
@@ -153,7 +153,6 @@ class SideEffectsIT {
 
     try (TopicReader reader = PIPELINE.reader(type + ".events")) {
       assertThat(TopicFaults.numbers(reader, 2)).containsExactly(2);
-      assertThat(faults.log()).contains("Omitting event [%s]".formatted(discarded));
 
       PIPELINE.stopConnector();
       PIPELINE.run(

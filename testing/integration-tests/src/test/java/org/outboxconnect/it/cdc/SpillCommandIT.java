@@ -5,7 +5,6 @@ import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 import static org.outboxconnect.it.cdc.SpillCommand.outcomes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,24 +88,21 @@ class SpillCommandIT {
     resumeAndRequireEachOnce();
   }
 
-  /** Such a writer may delete its row at once, and then only the slot has its event. */
   @Test
-  void should_refuse_when_a_login_can_insert_and_delete_by_itself() throws Exception {
+  void should_lose_and_reorder_nothing_of_a_writer_that_deletes_its_own_rows() throws Exception {
     start("direct-writer", parking.connector("outbox-cdc.json"));
     PIPELINE.stopConnector();
-    PIPELINE.run("GRANT INSERT, DELETE ON outbox TO " + CdcPipeline.SERVICE);
-    try {
+    for (int order = 0; order < 20; order++) {
+      PIPELINE.run(
+          "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (md5('%2$d')::uuid, '%1$s', 'a', 'Made', '\"%2$d x\"'); DELETE FROM outbox WHERE id = md5('%2$d')::uuid"
+              .formatted(type, ++written));
       write(1);
-      PIPELINE.run("DELETE FROM outbox", "SELECT pg_switch_wal()", "CHECKPOINT");
-
-      JsonNode result = SpillCommand.run(PIPELINE, 1, "");
-
-      assertThat(outcomes(result)).containsExactly("refused");
-      assertThat(result.toString()).contains(CdcPipeline.SERVICE);
-      resumeAndRequireEachOnce();
-    } finally {
-      PIPELINE.run("REVOKE INSERT, DELETE ON outbox FROM " + CdcPipeline.SERVICE);
     }
+
+    SpillCommand.spill(PIPELINE, LOGIN);
+
+    assertThat(PIPELINE.texts(READER)).isEmpty();
+    resumeAndRequireEachOnce();
   }
 
   private ConnectorFile connector(String policy) {
@@ -123,6 +119,7 @@ class SpillCommandIT {
     PIPELINE.stack().broker().createTopic(type + ".events", 1);
     assertThat(PIPELINE.reconfigure(connector).running()).isTrue();
     write(1);
+    PIPELINE.awaitStreaming();
     parking.awaitConfirmation();
   }
 

@@ -5,6 +5,7 @@ import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -154,6 +155,25 @@ class StandbyTakeoverIT {
 
   @Test
   @Order(6)
+  void should_pause_events_for_at_most_two_seconds_when_the_workers_restart_in_turn()
+      throws Exception {
+    tasks.moveReaderTo(connect.leader());
+    List<Duration> waits = new ArrayList<>();
+    for (int restart = 1; restart <= 2; restart++) {
+      ConnectWorker worker = tasks.readersWorker();
+      waits.add(requireTakeover("restart " + restart, worker::stop));
+      worker.start();
+      tasks.awaitSpread();
+      waits.add(flow.awaitArrival(GENEROUS));
+    }
+
+    System.out.printf("[standby] Longest waits after each stop and start: %s%n", waits);
+    assertThat(waits)
+        .allSatisfy(wait -> assertThat(wait).isLessThanOrEqualTo(Duration.ofSeconds(2)));
+  }
+
+  @Test
+  @Order(7)
   void should_deliver_while_connect_waits_for_the_killed_worker() throws Exception {
     ConnectWorker leader = connect.leader();
     ConnectWorker follower = connect.worker(connect.worker(0).equals(leader) ? 1 : 0);
@@ -169,7 +189,7 @@ class StandbyTakeoverIT {
   }
 
   @Test
-  @Order(7)
+  @Order(8)
   void should_have_lost_and_reordered_nothing_and_release_the_parked_event() throws Exception {
     flow.requireAllInOrder();
     PARKING.awaitConfirmation();
@@ -184,8 +204,8 @@ class StandbyTakeoverIT {
     assertThat(PIPELINE.possibleGap()).isEmpty();
   }
 
-  /** The standby delivers after the fault, and returns to the slot. */
-  private void requireTakeover(String name, Runnable fault) throws SQLException {
+  /** The standby delivers after the fault, and returns to the slot. Returns the longest wait. */
+  private Duration requireTakeover(String name, Runnable fault) throws SQLException {
     PIPELINE.awaitStreaming();
     flow.awaitArrival(GENEROUS);
     List<String> standby = PIPELINE.watch("SELECT pid " + STANDBY);
@@ -193,13 +213,15 @@ class StandbyTakeoverIT {
 
     fault.run();
 
-    System.out.printf("[standby] Longest wait, %s: %s%n", name, flow.awaitArrival(TAKEOVER));
+    Duration wait = flow.awaitArrival(TAKEOVER);
+    System.out.printf("[standby] Longest wait, %s: %s%n", name, wait);
     assertThat(PIPELINE.watch("SELECT pid " + READER)).hasSize(1).isEqualTo(standby);
     Wait.require(
         "the new reader to stream the slot",
         TAKEOVER,
         () -> PARKING.holds("active_pid <> %s FROM pg_replication_slots".formatted(sender)));
     PIPELINE.awaitStreaming();
+    return wait;
   }
 
   private void requireNoTakeover(Runnable begin, Duration length, Runnable end)

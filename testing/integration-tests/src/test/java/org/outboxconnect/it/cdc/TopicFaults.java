@@ -52,7 +52,8 @@ public final class TopicFaults {
     }
     pipeline.run(
         "SELECT pg_drop_replication_slot('outbox')",
-        "TRUNCATE outbox, outbox_parked, outbox_baselines",
+        "SET outbox.marking = on", // allows the removal of pending rows
+        "TRUNCATE outbox, outbox_parked",
         "SELECT outbox_set_relay('unknown')");
     pipeline.createSlot();
   }

@@ -92,19 +92,20 @@ class TwoServicesIT {
 
   /** Debezium waits for the names of its metrics before it reads anything: a minute, twice. */
   @Test
-  void should_wait_for_the_metrics_of_the_first_when_it_has_its_prefix() throws Exception {
+  void should_deliver_while_it_waits_for_the_metrics_of_the_first_whose_prefix_it_has()
+      throws Exception {
     String taken = "type=connector-metrics,context=snapshot,server=outbox' exists, retrying";
     Service service = beside("fifth");
-    awaitMoved("outbox"); // it streams, so it has registered its metrics
+    PIPELINE.awaitStreaming(); // it streams, so it has registered its metrics
     long before = logged(taken);
     PIPELINE.create(quick(service.connectorWithout("topic.prefix")));
     service.write("fifth", 1);
 
     awaitLogged(taken, before + 1);
     assertThat(PIPELINE.rest().status("fifth").running()).isTrue();
-    assertThat(topics()).doesNotContain("fifth.events");
-    remove("outbox"); // and with it the metrics of this name
     assertThat(awaitValues("fifth", 1)).containsExactly("1");
+    remove("outbox"); // and with it the metrics of this name
+
     awaitMoved("fifth");
     assertThat(topics())
         .contains("__debezium-heartbeat.outbox")

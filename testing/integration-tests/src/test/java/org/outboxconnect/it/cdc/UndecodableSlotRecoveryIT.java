@@ -15,7 +15,7 @@ import org.outboxconnect.testing.RequiredTool;
 
 /**
  * Up to PostgreSQL 17, a slot cannot pass a change from before its publication existed. The
- * connector replaces such a slot.
+ * connector advances such a slot.
  */
 @Tag("extended")
 @RequiredTool("psql")
@@ -47,6 +47,7 @@ class UndecodableSlotRecoveryIT {
           .isEqualTo(IntStream.range(0, 12).mapToObj(Integer::toString).toList());
       String end = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
       PIPELINE.awaitRow("SELECT 1 WHERE " + Parking.isConfirmed(end));
+      PIPELINE.awaitStreaming();
       PIPELINE.awaitStatus("problem IS NULL AND possible_gap IS NULL");
     }
   }

@@ -131,7 +131,8 @@ final class KafkaFaults {
     public void verify(Trial trial) throws SQLException {
       trial
           .softly()
-          .assertThat(trial.database().texts("SELECT last_place FROM outbox_held_slots"))
+          .assertThat(
+              trial.database().texts("SELECT coalesce(sum(added), 0) FROM outbox_held_slots"))
           .as("events that were ever held")
           .containsExactly("0");
     }

@@ -75,6 +75,7 @@ enum OperatorFault implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       CdcPipeline pipeline = scenario.pipeline();
+      pipeline.awaitStreaming();
       pipeline.run("ALTER ROLE %s NOREPLICATION".formatted(CdcPipeline.RELAY), DROP_CONNECTION);
       pipeline.awaitStatus("problem LIKE '%lacks REPLICATION%from the table%'");
       scenario.awaitCommits(MEANWHILE);
@@ -94,7 +95,9 @@ enum OperatorFault implements Fault {
       String password = UUID.randomUUID().toString();
       pipeline.run("ALTER ROLE %s PASSWORD '%s'".formatted(CdcPipeline.RELAY, password));
       scenario.awaitArrival(); // the open connection goes on
-      pipeline.run(DROP_CONNECTION);
+      pipeline.run(
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%s'"
+              .formatted(CdcPipeline.RELAY));
       Wait.require(
           "the task to fail",
           CdcPipeline.GENEROUS,

@@ -158,7 +158,7 @@ record Parked(Cause cause, Crash crash, Phase phase) implements Fault {
         Statement statement = locker.createStatement()) {
       locker.setAutoCommit(false);
       statement.execute(
-          "SELECT FROM outbox_held WHERE event_id = (SELECT event_id FROM outbox_held ORDER BY place OFFSET %d LIMIT 1) FOR KEY SHARE"
+          "SELECT FROM outbox_held WHERE event_id = (SELECT event_id FROM outbox_held ORDER BY row_position OFFSET %d LIMIT 1) FOR KEY SHARE"
               .formatted(HELD / 2));
       release(pipeline, admin);
       awaitBlockedRelay(pipeline);

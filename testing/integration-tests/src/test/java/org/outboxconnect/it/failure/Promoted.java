@@ -3,7 +3,6 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -21,10 +20,6 @@ final class Promoted implements Fault {
 
   /** At least so many events are committed that the standby has missed. */
   static final int MISSED = 100;
-
-  private static final String WAITED_FOR =
-      "SELECT wait_event FROM pg_stat_activity JOIN pg_replication_slots ON pid = active_pid"
-          + " WHERE slot_name = 'outbox'";
 
   private final PostgresServer standby;
   private int lost;
@@ -65,8 +60,8 @@ final class Promoted implements Fault {
   }
 
   /**
-   * What the slot had sent before has reached the broker, and its walsender holds back the rest.
-   * The broker is asked: the consumer can't commit while the standby is away.
+   * What the slot had sent before has reached the broker, and the relay holds back the rest. The
+   * broker is asked: the consumer can't commit while the standby is away.
    */
   private static void awaitThatTheSlotHoldsBack(Scenario scenario) {
     List<String> topics = scenario.types().stream().map(type -> type + ".events").toList();
@@ -77,16 +72,9 @@ final class Promoted implements Fault {
           () -> {
             long before = sent.sum();
             scenario.awaitCommits(MISSED);
-            return waitsForTheStandby(scenario) && sent.sum() == before;
+            return sent.sum() == before;
           });
     }
-  }
-
-  private static boolean waitsForTheStandby(Scenario scenario) throws SQLException {
-    return scenario
-        .pipeline()
-        .texts(scenario.database().primary(), WAITED_FOR)
-        .equals(List.of("WaitForStandbyConfirmation"));
   }
 
   /** Events that committed on the old primary and that the new one has never seen. */

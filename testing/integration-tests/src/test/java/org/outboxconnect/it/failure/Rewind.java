@@ -87,8 +87,10 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
           case STANDBY, STANDBY_WITHOUT_SLOT -> standby(pipeline);
         };
     scenario.awaitCommits(EVENTS);
-    padWal(pipeline, walEnd(pipeline) + LAG_BYTES);
+    long ahead = walEnd(pipeline) + LAG_BYTES;
+    padWal(pipeline, ahead);
     operator.awaitConfirmation();
+    Wait.require("Connect to store that offset", GENEROUS, () -> storedOffset(pipeline) >= ahead);
     long starts = new WorkerLog(pipeline).count(WorkerLog.TASK_STARTED);
 
     server.kill();
