@@ -398,9 +398,11 @@ abstract class UpgradeIT {
 
     topics.awaitDelivery(List.of(event));
 
-    assertThat(topics.bytes(event))
+    // Only a row whose content the slot has supplied has an LSN.
+    String lsn = "outbox.lsn=*\n";
+    assertThat(topics.bytes(event).replace(lsn, ""))
         .startsWith("outbox.quarantine")
-        .isEqualTo(topics.bytes(quarantined));
+        .isEqualTo(topics.bytes(quarantined).replace(lsn, ""));
   }
 
   @Test
