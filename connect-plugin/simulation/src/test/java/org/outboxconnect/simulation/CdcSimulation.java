@@ -31,7 +31,7 @@ final class CdcSimulation {
   private static final int KINDS_OF_SEEDS = 8;
 
   private static final int STEPS_WITH_FAULTS = 1_500;
-  private static final int MAX_STEPS_TO_DRAIN = 200_000;
+  private static final int MAX_STEPS_TO_DRAIN = 100_000;
 
   private final long seed;
   private final boolean parks;
@@ -54,6 +54,7 @@ final class CdcSimulation {
   private final int interleavedPercent;
   private final List<Action> actions = new ArrayList<>();
 
+  private int pausesPercent;
   private MemoryServer.Copy backup;
 
   CdcSimulation(long seed, Defect defect) {
@@ -91,6 +92,7 @@ final class CdcSimulation {
       workers.add(new MemoryWorker(config, 1, worker, database, broker, schedule, ledger));
     }
     this.pageRows = schedule.between(1, 4);
+    this.pausesPercent = schedule.oneOf(List.of(0, 0, 2));
     this.interleavedPercent = schedule.oneOf(List.of(0, 10, 30));
     schedule.note(
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
@@ -340,6 +342,10 @@ final class CdcSimulation {
   /** Between two calls of the task. */
   private void interleave() {
     ledger.checkNothingIsLost();
+    // A thread can pause for long, as in a garbage collection.
+    for (int left = schedule.chance(pausesPercent) ? 30 : 0; left > 0; left--) {
+      step();
+    }
     while (schedule.chance(interleavedPercent)) {
       step();
     }
@@ -381,6 +387,7 @@ final class CdcSimulation {
 
   private void drain() {
     schedule.note("the faults and the writers stop");
+    pausesPercent = 0;
     workers.all().forEach(MemoryWorker::comeBack);
     releaseLock();
     repairTopics();

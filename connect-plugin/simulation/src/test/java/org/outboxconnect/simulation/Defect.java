@@ -64,6 +64,8 @@ enum Defect {
   TRUSTS_AN_UNKNOWN_NUMBER("arrived twice", "resume"),
   FORGETS_ROWS_BEFORE_THEY_ARE_SETTLED("arrived twice", "settle");
 
+  private static final Set<String> PREPARED = Set.of(Positions.PREPARED);
+
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
 
@@ -92,12 +94,12 @@ enum Defect {
           yield calls.notes.get("writers");
         }
         calls.notes.put("writers", store.pendingRows().writers(MemoryServer.OUTBOXES));
-        calls.interleave();
+        calls.pause();
         yield call.proceed();
       }
       // The horizon stands still, so that the empty page of this defect loses no row.
       case RELEASES_BEFORE_IT_HAS_CAUGHT_UP ->
-          Map.of(MemoryServer.FIRST, Set.of(Positions.PREPARED));
+          Map.of(MemoryServer.FIRST, PREPARED, MemoryServer.SECOND, PREPARED);
       case SENDS_A_ROW_WITHOUT_A_FLUSH -> store.using().flushedLsn();
       case SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT -> true;
       case WAITS_FOR_THE_STREAM -> {
@@ -128,7 +130,7 @@ enum Defect {
         store
             .using()
             .update(tables -> tables.runRows.removeIf(each -> keys.containsAll(each.rows().keys())));
-        calls.interleave();
+        calls.pause();
         yield call.proceed();
       }
       default -> throw new AssertionError(this);
@@ -156,13 +158,13 @@ enum Defect {
     Page empty = new Page(List.of(), new long[0], Long.MAX_VALUE, page.sequence());
     return switch (this) {
       case READS_THE_HORIZON_AFTER_THE_PASS -> {
-        calls.interleave();
+        calls.pause();
         long horizon = server.writers.isEmpty() ? server.sequence(outbox).lastDrawn() : 0;
         yield closingUpTo(Math.min(horizon, page.until()), page);
       }
       case CLOSES_THE_HORIZON_BEYOND_A_FULL_PAGE -> closingUpTo(scan.horizon(), page);
       case COPIES_THE_UNSETTLED_ROWS_AFTER_THE_QUERY -> {
-        calls.interleave();
+        calls.pause();
         List<Row> rows = page.rows().stream().map(row -> forgetIfSettled(row, server)).toList();
         yield new Page(rows, page.seen(), page.until(), page.sequence());
       }

@@ -10,12 +10,11 @@ import java.util.concurrent.TimeUnit;
 /**
  * Checks that a fault delays only what it affects. It runs on a relay that has delivered
  * everything. Services write steadily, every thread gets its turns, and one {@link Disruption}
- * lasts for a minute. Each event that the disruption does not excuse must arrive in time.
+ * lasts for up to a minute. Each event that the disruption does not excuse must arrive in time.
  */
 final class DelayPhase {
 
   private static final int WARM_UP_SECONDS = 8;
-  private static final int FAULT_SECONDS = 60;
   private static final long WRITE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
   /** Kafka assigns these keys to all partitions. They have one length, so sizes do not differ. */
@@ -24,19 +23,21 @@ final class DelayPhase {
   /** One of this many events goes to the second outbox. */
   private static final int SECOND_OUTBOX_EVENTS = 25;
 
-  /** How the threads get their turns, and how many seconds an event may then take. */
+  /** How the threads get their turns, how long an event may then take, and the fault lasts. */
   enum Pace {
     /** Several turns of each thread come in a random order. */
-    UNEVEN(15),
+    UNEVEN(15, 60),
     /** No thread ever has to wait for its turn. */
-    PROMPT(1),
+    PROMPT(1, 20),
     /** Over a second passes after each turn of the task. */
-    SLOW(15);
+    SLOW(15, 40);
 
     final int limitSeconds;
+    final int faultSeconds;
 
-    Pace(int limitSeconds) {
+    Pace(int limitSeconds, int faultSeconds) {
       this.limitSeconds = limitSeconds;
+      this.faultSeconds = faultSeconds;
     }
   }
 
@@ -92,7 +93,8 @@ final class DelayPhase {
     disruption.begin();
     long start = schedule.nanos();
     int largeAfterSeconds = broker.revealsLimits() ? schedule.between(1, 30) : Integer.MAX_VALUE;
-    for (int seconds = 0; seconds < FAULT_SECONDS; seconds = secondsSince(start)) {
+    int faultSeconds = disruption.pace().faultSeconds;
+    for (int seconds = 0; seconds < faultSeconds; seconds = secondsSince(start)) {
       disruption.proceed(seconds);
       if (seconds >= largeAfterSeconds) {
         largeAfterSeconds = Integer.MAX_VALUE;
@@ -161,7 +163,7 @@ final class DelayPhase {
     while (!turns.isEmpty()) {
       turns.remove(schedule.between(0, turns.size() - 1)).run();
     }
-    schedule.blockFor(100);
+    schedule.blockFor(500);
   }
 
   private void runProducer() {

@@ -72,6 +72,12 @@ record Event(
     return outbox + ":" + aggregateType + "/" + aggregateId;
   }
 
+  /** Nearly every check looks events up, and hashing all components would slow it down. */
+  @Override
+  public int hashCode() {
+    return number;
+  }
+
   @Override
   public String toString() {
     return "#" + number + " (" + aggregate() + ", " + payload + ")";

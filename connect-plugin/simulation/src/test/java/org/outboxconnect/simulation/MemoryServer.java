@@ -264,7 +264,7 @@ final class MemoryServer {
     return sequence(outbox).lastDrawn() - cached.merge(outbox, -1, Integer::sum);
   }
 
-  /** As {@code ALTER SEQUENCE}. Call it only while there are no writers. */
+  /** As {@code ALTER SEQUENCE}. Call it only while the outbox has no writers. */
   void alterSequence(long outbox, long lastDrawn, boolean isOrdered) {
     sequences.put(outbox, new Sequence(lastDrawn, sequence(outbox).basis() + 1, isOrdered));
     cached.remove(outbox);

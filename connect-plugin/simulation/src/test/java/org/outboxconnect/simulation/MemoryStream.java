@@ -15,8 +15,6 @@ import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
  * the changes of events.
  */
 final class MemoryStream implements LiveChanges {
-  private static final long MAX_WAIT_MILLIS = 100;
-
   final MemoryStore store;
   private final MemoryServer server;
   private final Schedule schedule;
@@ -49,7 +47,7 @@ final class MemoryStream implements LiveChanges {
     while (batch.size() < size && !socket.isEmpty()) {
       batch.add(store.wire.insert(socket.removeFirst()));
     }
-    schedule.blockFor(batch.isEmpty() ? Math.min(maxMillis, MAX_WAIT_MILLIS) : 1);
+    schedule.blockFor(batch.isEmpty() ? maxMillis : 1);
     return batch;
   }
 

@@ -40,7 +40,7 @@ final class Operator {
     Tables.OutboxRow row = server.tables().pending.get(key);
     return held.isParked()
         && (row == null // a frozen task has listed it after its delivery
-            || row.payload() != Event.Payload.VALID
+            || row.event().payload() != Event.Payload.VALID
             || !held.hasFailed() // it was dropped after a probe
             || held.attempts() > ParkedRetries.MAX_RETRIES);
   }

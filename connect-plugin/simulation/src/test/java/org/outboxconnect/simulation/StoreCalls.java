@@ -57,8 +57,11 @@ final class StoreCalls {
     this.interleave = interleave;
   }
 
-  void interleave() {
-    interleave.run();
+  /** Gives the others many chances to act. */
+  void pause() {
+    for (int chance = 0; chance < 50; chance++) {
+      interleave.run();
+    }
   }
 
   CdcStore wrap() {

@@ -3,6 +3,7 @@ package org.outboxconnect.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 
 /**
  * Services whose transactions overlap. Each locks an aggregate either before it writes its event,
@@ -176,15 +177,24 @@ final class Writers {
     }
   }
 
-  /** Lets an outbox without rows count from 1 again. */
+  /** Lets an outbox without rows count from 1 again. It can pass its old position at once. */
   void restartSequence() {
-    long outbox = anyOutbox();
-    if (server.writers.isEmpty()
-        && server.tables().pending.keySet().stream().noneMatch(key -> key.outbox() == outbox)) {
-      schedule.note("restart the sequence of " + outbox);
-      server.alterSequence(outbox, Long.MIN_VALUE, server.sequence(outbox).isOrdered());
-      reusableIds.clear();
+    long outbox = schedule.oneOf(MemoryServer.OUTBOXES).oid();
+    PendingStore.Sequence before = server.sequence(outbox);
+    if (isLocked(outbox)
+        || server.tables().pending.keySet().stream().anyMatch(key -> key.outbox() == outbox)) {
+      return;
     }
+    schedule.note("restart the sequence of " + outbox);
+    server.alterSequence(outbox, Long.MIN_VALUE, before.isOrdered());
+    reusableIds.clear();
+    for (int left = schedule.between(0, 3); left > 0; left--) {
+      var _ = commit(outbox, "order", "restarted", Event.Payload.VALID);
+    }
+  }
+
+  private boolean isLocked(long outbox) {
+    return server.writers.stream().anyMatch(writer -> writer.hasLocked(outbox));
   }
 
   void cacheSequence() {
@@ -196,7 +206,7 @@ final class Writers {
   }
 
   private void setOrdered(long outbox, boolean isOrdered) {
-    if (server.writers.isEmpty() && server.sequence(outbox).isOrdered() != isOrdered) {
+    if (!isLocked(outbox) && server.sequence(outbox).isOrdered() != isOrdered) {
       schedule.note((isOrdered ? "repair" : "cache") + " the sequence of " + outbox);
       server.alterSequence(outbox, server.sequence(outbox).lastDrawn(), isOrdered);
     }

@@ -5,6 +5,7 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -21,9 +22,15 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /** Stands in for {@link CdcTask}: the same relay and delivery, with what a simulation supplies. */
 public final class SimulatedTask {
 
+  /** A pass over the held events can take many polls that return nothing. */
+  private static final int MAX_BUSY_POLLS = 500;
+
+  private final Ticker ticker;
   private final RelaySource source;
   private final Delivery delivery;
   private final Relay relay;
+  private boolean isAtGate;
+  private int busyPolls;
 
   public SimulatedTask(
       CdcConfig config,
@@ -35,6 +42,7 @@ public final class SimulatedTask {
       Ticker ticker,
       SimulatedDelivery surroundings) {
     Progress progress = new Progress();
+    this.ticker = ticker;
     this.source = new RelaySource(config);
     this.delivery =
         surroundings.start(new ConnectorModel(config.given()), source.inspector, source);
@@ -43,7 +51,7 @@ public final class SimulatedTask {
             config,
             storedOffset,
             name -> threads.get(),
-            waitingOnlyAtClosedGate(ticker),
+            passingOpenGate(),
             delivery.gate(),
             progress,
             lock,
@@ -58,22 +66,19 @@ public final class SimulatedTask {
             delivery, services, () -> strict(Session.open(services, database.get(), secondSlot)));
   }
 
-  /** A simulated wait takes its whole time, which would make every poll seem slow. */
-  private Ticker waitingOnlyAtClosedGate(Ticker simulated) {
+  /** Skips each poll's first wait if the gate is open, because a simulated wait never ends early. */
+  private Ticker passingOpenGate() {
     return new Ticker() {
       @Override
       public long nanos() {
-        return simulated.nanos();
+        return ticker.nanos();
       }
 
       @Override
       public long blockFor(long millis) {
-        return SimulatedDelivery.isOpen(delivery) ? 0 : simulated.blockFor(millis);
-      }
-
-      @Override
-      public void sleep(long millis) throws InterruptedException {
-        simulated.sleep(millis);
+        boolean passes = isAtGate && SimulatedDelivery.isOpen(delivery);
+        isAtGate = false;
+        return ticker.blockFor(passes ? 0 : millis);
       }
     };
   }
@@ -97,7 +102,15 @@ public final class SimulatedTask {
   }
 
   public List<SourceRecord> poll() throws InterruptedException {
-    return delivery.poll();
+    long start = ticker.nanos();
+    isAtGate = true;
+    List<SourceRecord> records = delivery.poll();
+    boolean hasWaited = TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - start) > 0;
+    busyPolls = records.isEmpty() && !hasWaited ? busyPolls + 1 : 0;
+    if (busyPolls == MAX_BUSY_POLLS) {
+      throw new AssertionError("The task neither sends nor waits");
+    }
+    return records;
   }
 
   /** Reads records, and fails at the last moment before the gate would have them. */
