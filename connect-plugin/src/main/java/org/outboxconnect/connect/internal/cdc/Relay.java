@@ -153,6 +153,7 @@ final class Relay {
     }
     isStandby = true;
     services.progress().isTakingOver = true;
+    services.progress().run.yielded();
     forgetFailures();
     nextAttempt = ticker.nanos() + STANDBY_INTERVAL.toNanos();
   }

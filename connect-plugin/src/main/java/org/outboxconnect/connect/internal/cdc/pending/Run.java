@@ -34,6 +34,22 @@ public final class Run {
     return lastSent;
   }
 
+  /**
+   * Forgets the numbers, because another task has become the reader. That task reports a restore,
+   * and lets the record of this run expire.
+   */
+  public void yielded() {
+    if (lastGiven > 0) {
+      beginAnew();
+    }
+    lastSent = Optional.empty();
+  }
+
+  private void beginAnew() {
+    id = UUID.randomUUID();
+    lastGiven = 0;
+  }
+
   /** Notes the position of a round, which the next heartbeat and all later records get. */
   public void completed(Position round) {
     reached = round;
@@ -51,8 +67,7 @@ public final class Run {
     if (hasUnsentRows) {
       // A session has failed before it sent what it had recorded. That record can remain, or return
       // with a restore, so no later offset may cover its numbers.
-      id = UUID.randomUUID();
-      lastGiven = 0;
+      beginAnew();
     }
     hasUnsentRows = true;
     for (SourceRecord record : records) {
