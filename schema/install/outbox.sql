@@ -7524,7 +7524,7 @@ BEGIN
   SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
   IF code = 'sequence_cached' THEN
     message := format(
-      '%s, because sequence %2$s does not hand out its values in order. The relay sends none of them meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+      'The relay sends no events of %s, because sequence %2$s does not hand out its values in order. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', outbox, sequence);
   ELSIF code = 'sequence_restarted' THEN
     message := format(
       '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',
@@ -8452,17 +8452,26 @@ BEGIN
   END IF;
   IF NOT is_own THEN
     RAISE object_in_use USING MESSAGE = format('Cannot delete event %s from %s, because Kafka may lack it.', OLD.id, outbox), HINT = remedy;
-  ELSIF pg_trigger_depth() > 1 AND OLD.first_position = OLD.position THEN
+  ELSIF current_setting('outbox.restoring', true) = 'on' OR pg_trigger_depth() > 1 AND OLD.transient AND OLD.first_position IS NOT NULL AND EXISTS (
+    -- A deferred insert trigger would delete the row for ever at the commit.
+    SELECT FROM pg_trigger WHERE tgrelid = TG_RELID AND tgdeferrable AND tgtype & 4 <> 0 AND NOT tgisinternal AND tgname <> 'outbox_order')
+  THEN
     RAISE triggered_action_exception USING
       MESSAGE = format('A trigger deletes event %s from %s again, after its row was put back.', OLD.id, outbox),
       HINT = 'Remove the DELETE from that trigger. The relay deletes the row when Kafka has the event.';
   END IF;
 
+  -- If outbox_order fired now, it would miss the statement's other deleted rows.
+  IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order' AND tgdeferrable) THEN
+    EXECUTE format('SET CONSTRAINTS %s.outbox_order DEFERRED', (SELECT relnamespace::regnamespace FROM pg_class WHERE oid = outbox));
+  END IF;
   OLD.transient := true;
   OLD.first_position := coalesce(OLD.first_position, OLD.position);
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '';
+  PERFORM set_config('outbox.restoring', 'on', true);
   EXECUTE format('INSERT INTO %1$s (%2$s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM (SELECT ($1).*) AS deleted', outbox, columns) USING OLD;
+  PERFORM set_config('outbox.restoring', '', true);
   RETURN NULL;
 END
 $function$;
@@ -9091,6 +9100,7 @@ EXECUTE pg_catalog.replace($source$
 --
 -- After a change of the slot, the publication or the number of shards, the pending rows come from the table, so no event
 -- stays behind in the former slot. Held events belong to their slot, however, so the function refuses while there are any.
+-- The relay stays registered, so that outbox_keep applies until the new slot exists.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -9128,8 +9138,7 @@ BEGIN
         HINT = 'Let the connector deliver them, and retry or discard parked ones (docs/operations/undeliverable-events.md).';
     END IF;
     UPDATE outbox_home.outbox_registry AS entry
-    SET slot_name = slot_name, publication_name = publication_name, shards = shards,
-        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
+    SET slot_name = slot_name, publication_name = publication_name, shards = shards, relay_since = now()
     WHERE entry.outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);
@@ -9893,10 +9902,11 @@ COMMENT ON FUNCTION outbox_cdc_forget(uuid, bigint) IS 'Private: deletes the num
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Settles the rows of a run up to the last number that Kafka has committed, and forgets all other numbered rows of the slot.
+-- Settles the rows of a run up to the last number that Kafka has committed, and forgets its other numbered rows.
 -- It returns whether the database knows that number. The relay calls it before it reads any row.
 --
--- Another run is kept for a day after its last number, because Connect may still store one of its offsets.
+-- Another run is kept for a day after its last number, because Connect may still store one of its offsets. The caller may
+-- also be a task that was frozen, and whose successor still needs its record.
 CREATE FUNCTION outbox_cdc_resume(slot text, run_id uuid, last bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9915,8 +9925,8 @@ BEGIN
       PERFORM outbox_home.outbox_settle_rows(sent.outbox_table, sent.positions, sent.ids);
     END IF;
   END LOOP;
-  DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot;
-  DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day';
+  WITH expired AS (DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day' RETURNING run)
+  DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot AND (run = run_id OR run IN (TABLE expired));
   RETURN EXISTS (SELECT FROM outbox_home.outbox_runs WHERE run = run_id AND last_number >= last);
 END
 $function$;

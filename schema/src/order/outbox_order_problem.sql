@@ -13,7 +13,7 @@ BEGIN
   SELECT * INTO unmoved FROM outbox_home.outbox_unmoved WHERE outbox_table = outbox ORDER BY failed_at DESC LIMIT 1;
   IF code = 'sequence_cached' THEN
     message := format(
-      '%s, because sequence %2$s does not hand out its values in order. The relay sends none of them meanwhile. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', effect, sequence);
+      'The relay sends no events of %s, because sequence %2$s does not hand out its values in order. Run ALTER SEQUENCE %2$s CACHE 1 INCREMENT 1.', outbox, sequence);
   ELSIF code = 'sequence_restarted' THEN
     message := format(
       '%s, because sequence %s was set back while rows were pending. This ends when those rows are delivered. If some are parked or held, run SELECT setval(%2$L, %s).',

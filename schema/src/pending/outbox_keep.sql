@@ -57,17 +57,26 @@ BEGIN
   END IF;
   IF NOT is_own THEN
     RAISE object_in_use USING MESSAGE = format('Cannot delete event %s from %s, because Kafka may lack it.', OLD.id, outbox), HINT = remedy;
-  ELSIF pg_trigger_depth() > 1 AND OLD.first_position = OLD.position THEN
+  ELSIF current_setting('outbox.restoring', true) = 'on' OR pg_trigger_depth() > 1 AND OLD.transient AND OLD.first_position IS NOT NULL AND EXISTS (
+    -- A deferred insert trigger would delete the row for ever at the commit.
+    SELECT FROM pg_trigger WHERE tgrelid = TG_RELID AND tgdeferrable AND tgtype & 4 <> 0 AND NOT tgisinternal AND tgname <> 'outbox_order')
+  THEN
     RAISE triggered_action_exception USING
       MESSAGE = format('A trigger deletes event %s from %s again, after its row was put back.', OLD.id, outbox),
       HINT = 'Remove the DELETE from that trigger. The relay deletes the row when Kafka has the event.';
   END IF;
 
+  -- If outbox_order fired now, it would miss the statement's other deleted rows.
+  IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = outbox AND tgname = 'outbox_order' AND tgdeferrable) THEN
+    EXECUTE format('SET CONSTRAINTS %s.outbox_order DEFERRED', (SELECT relnamespace::regnamespace FROM pg_class WHERE oid = outbox));
+  END IF;
   OLD.transient := true;
   OLD.first_position := coalesce(OLD.first_position, OLD.position);
   SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
   WHERE attrelid = outbox AND attnum > 0 AND NOT attisdropped AND attgenerated = '';
+  PERFORM set_config('outbox.restoring', 'on', true);
   EXECUTE format('INSERT INTO %1$s (%2$s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM (SELECT ($1).*) AS deleted', outbox, columns) USING OLD;
+  PERFORM set_config('outbox.restoring', '', true);
   RETURN NULL;
 END
 $function$;

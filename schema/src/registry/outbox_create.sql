@@ -12,6 +12,7 @@
 --
 -- After a change of the slot, the publication or the number of shards, the pending rows come from the table, so no event
 -- stays behind in the former slot. Held events belong to their slot, however, so the function refuses while there are any.
+-- The relay stays registered, so that outbox_keep applies until the new slot exists.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -49,8 +50,7 @@ BEGIN
         HINT = 'Let the connector deliver them, and retry or discard parked ones (docs/operations/undeliverable-events.md).';
     END IF;
     UPDATE outbox_home.outbox_registry AS entry
-    SET slot_name = slot_name, publication_name = publication_name, shards = shards,
-        relay = CASE entry.relay WHEN 'cdc' THEN 'unknown' ELSE entry.relay END, relay_since = now()
+    SET slot_name = slot_name, publication_name = publication_name, shards = shards, relay_since = now()
     WHERE entry.outbox_table = outbox;
   END IF;
   PERFORM outbox_home.outbox_regenerate(outbox);

@@ -1,7 +1,8 @@
--- Settles the rows of a run up to the last number that Kafka has committed, and forgets all other numbered rows of the slot.
+-- Settles the rows of a run up to the last number that Kafka has committed, and forgets its other numbered rows.
 -- It returns whether the database knows that number. The relay calls it before it reads any row.
 --
--- Another run is kept for a day after its last number, because Connect may still store one of its offsets.
+-- Another run is kept for a day after its last number, because Connect may still store one of its offsets. The caller may
+-- also be a task that was frozen, and whose successor still needs its record.
 CREATE FUNCTION outbox_cdc_resume(slot text, run_id uuid, last bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -20,8 +21,8 @@ BEGIN
       PERFORM outbox_home.outbox_settle_rows(sent.outbox_table, sent.positions, sent.ids);
     END IF;
   END LOOP;
-  DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot;
-  DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day';
+  WITH expired AS (DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day' RETURNING run)
+  DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot AND (run = run_id OR run IN (TABLE expired));
   RETURN EXISTS (SELECT FROM outbox_home.outbox_runs WHERE run = run_id AND last_number >= last);
 END
 $function$;

@@ -134,14 +134,51 @@ class KeptRowsIT extends DatabasePerTest {
     assertThat(database.texts(columns + " WHERE transient")).hasSize(1).isEqualTo(inserted);
   }
 
-  @Test
-  void should_fail_a_trigger_that_deletes_the_row_again() throws SQLException {
+  @ParameterizedTest
+  @ValueSource(strings = {"NOT DEFERRABLE", "INITIALLY DEFERRED"})
+  void should_fail_a_trigger_that_deletes_the_row_again(String timing) throws SQLException {
     database.run(
         "CREATE FUNCTION removes() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM public.outbox WHERE id = NEW.id; RETURN NULL; END'",
-        "CREATE TRIGGER own AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION removes()");
+        "CREATE CONSTRAINT TRIGGER own AFTER INSERT ON outbox %s FOR EACH ROW EXECUTE FUNCTION removes()".formatted(timing),
+        "SET statement_timeout = '10s'");
 
     assertThatThrownBy(() -> database.run(insert(1)))
         .hasMessageContainingAll("again", "Remove the DELETE from that trigger");
+  }
+
+  @Test
+  void should_let_the_trigger_of_another_table_delete_the_same_row_twice() throws SQLException {
+    database.run(
+        "CREATE TABLE orders (n integer)",
+        """
+        CREATE FUNCTION publishes() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          PERFORM outbox_append('order', 'a', 'E', to_jsonb(NEW.n));
+          DELETE FROM outbox WHERE aggregate_id = 'a';
+          RETURN NULL;
+        END $$\
+        """,
+        "CREATE TRIGGER own AFTER INSERT ON orders FOR EACH ROW EXECUTE FUNCTION publishes()");
+
+    database.run("INSERT INTO orders VALUES (1), (2), (3)");
+
+    assertThat(order("outbox")).isEqualTo("1 2 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
+  void should_keep_the_order_of_rows_that_one_statement_deletes_under_immediate_constraints(String level) throws SQLException {
+    Sql.run(writer, "SET TRANSACTION ISOLATION LEVEL " + level, "SET CONSTRAINTS ALL IMMEDIATE");
+    Sql.run(writer, insert(1), insert(2), "DELETE FROM outbox");
+    writer.commit();
+
+    assertThat(order("outbox")).isEqualTo("1 2");
+  }
+
+  @Test
+  void should_keep_rows_until_a_newly_registered_slot_exists() throws SQLException {
+    database.run("SELECT outbox_create('public', 'outbox', 'renamed')", both("outbox", 1));
+
+    assertThat(order("outbox")).isEqualTo("1");
   }
 
   @ParameterizedTest

@@ -58,6 +58,20 @@ class SettlingIT extends DatabasePerTest {
   }
 
   @Test
+  void should_keep_the_record_of_a_later_run_when_an_earlier_one_reconnects() throws SQLException {
+    Event.numbered(database.admin(), "outbox_write", 1);
+    database.run(
+        "SELECT outbox_cdc_number('outbox', md5('later')::uuid, 1, 'outbox', false, ARRAY[position], ARRAY[id]) FROM outbox",
+        "SELECT outbox_cdc_resume('outbox', md5('earlier')::uuid, 0)");
+    assertThat(database.texts(ROWS)).containsExactly("1|f");
+
+    database.run("SELECT outbox_cdc_resume('outbox', md5('later')::uuid, 1)");
+
+    assertThat(database.texts(ROWS)).isEmpty();
+    assertThat(database.texts("TABLE outbox_run_rows")).isEmpty();
+  }
+
+  @Test
   void should_not_let_a_second_slot_settle_a_row() throws SQLException {
     database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
     Event.numbered(database.admin(), "outbox_write", 1);

@@ -77,7 +77,7 @@ record HardeningChecks(PostgresDatabase database, Report report) {
   void rowSecurity(List<String> outboxes) throws SQLException {
     rowSecurity(
         "outbox",
-        "relays fail, and monitors see no rows",
+        "the CDC and polling relays stop, and monitors see no rows",
         database.texts(WITHOUT_POLICY, outboxes, outboxes));
   }
 

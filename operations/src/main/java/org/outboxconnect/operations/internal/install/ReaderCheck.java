@@ -49,6 +49,13 @@ final class ReaderCheck {
             WHERE relay.rolname = replace(pg_get_userbyid(relowner), 'outbox_owner', 'outbox_relay') AND pg_has_role(login.oid, relay.oid, 'USAGE')))
       """;
 
+  private static final String INSERT_TRIGGERS =
+      """
+      SELECT tgname FROM pg_trigger JOIN pg_proc ON pg_proc.oid = tgfoid
+      WHERE tgrelid = ?::regclass AND tgtype & 4 <> 0 AND tgenabled <> 'D' AND NOT tgisinternal
+        AND NOT EXISTS (SELECT FROM unnest(proconfig) AS setting WHERE starts_with(setting, 'search_path='))
+      """;
+
   /** Lists the tables with an event's columns that a publication names, unless they are adopted. */
   private static final String PUBLISHED =
       """
@@ -121,7 +128,7 @@ final class ReaderCheck {
       context
           .output()
           .warning(
-              "The CDC connector of an earlier release stops at this upgrade, and there is no way back. Events wait until the workers have the plugin of this release.");
+              "The CDC connector of an earlier release cannot read the upgraded outbox, so the upgrade refuses while one runs. Events wait until the workers have the plugin of this release, and there is no way back.");
     }
     refuse(obstacles.stream().distinct().toList());
   }
@@ -150,6 +157,13 @@ final class ReaderCheck {
           "Sequence %s does not hand out its values in order, so the connector would not read %s"
               .formatted(sequence, outbox.table()),
           "run ALTER SEQUENCE %s CACHE 1 INCREMENT 1".formatted(sequence));
+    }
+    for (String trigger : database.texts(INSERT_TRIGGERS, outbox.table())) {
+      context
+          .output()
+          .warning(
+              "If a writer deletes its own row, trigger %s of %s now fires a second time, as the outbox's owner and without a search path. [Hint: give its function a search_path, and that role the privileges that it needs]"
+                  .formatted(trigger, outbox.table()));
     }
     record Role(String name, boolean isReader) {}
     List<String> users =

@@ -43,6 +43,9 @@ class ReaderCheckIT {
         "ALTER TABLE outbox ADD CONSTRAINT of_order FOREIGN KEY (aggregate_id) REFERENCES orders ON DELETE CASCADE",
         "ALTER SEQUENCE outbox_position_seq CACHE 20",
         "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
+        "CREATE FUNCTION audits() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
+        "CREATE TRIGGER audit AFTER INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION audits()",
+        "CREATE PUBLICATION reporting FOR ALL TABLES",
         "CREATE TABLE own (LIKE outbox); ALTER PUBLICATION outbox ADD TABLE own",
         "SELECT pg_create_logical_replication_slot('second', 'pgoutput')",
         """
@@ -58,6 +61,8 @@ class ReaderCheckIT {
             "ALTER SEQUENCE outbox_position_seq CACHE 1",
             "Role [test_relay] may not read every row",
             "also has the outbox own",
+            "trigger audit of public.outbox",
+            "V45__restored_rows.sql`",
             "Slot [second] has held events",
             "slot [second] can no longer park",
             "Events wait until the workers have the plugin of this release");
@@ -67,6 +72,7 @@ class ReaderCheckIT {
     shop.run(
         "ALTER TABLE outbox DROP CONSTRAINT of_order, DISABLE ROW LEVEL SECURITY",
         "ALTER SEQUENCE outbox_position_seq CACHE 1",
+        "DROP PUBLICATION reporting",
         "ALTER PUBLICATION outbox DROP TABLE own");
     assertThat(alone.run("install", "--yes").exits(0).text()).contains("is installed").doesNotContain("may not read");
   }

@@ -31,10 +31,10 @@ public final class WidePublications {
       """;
 
   /**
-   * The outbox migration that a subscriber must not apply before its publisher. It drops tables and
+   * The outbox migrations that a subscriber must not apply before its publisher. They drop tables and
    * columns whose changes the publisher can still send.
    */
-  private static final int PUBLISHER_FIRST = 37;
+  private static final List<Integer> PUBLISHER_FIRST = List.of(37, 46);
 
   private WidePublications() {}
 
@@ -97,9 +97,13 @@ public final class WidePublications {
     if (installed == 0) {
       words.add("-f schema/install/%s.sql".formatted(part));
     } else {
-      boolean mustStop = part == SchemaPart.OUTBOX && installed < PUBLISHER_FIRST;
+      int omitted =
+          PUBLISHER_FIRST.stream()
+              .filter(version -> part == SchemaPart.OUTBOX && version > installed)
+              .findFirst()
+              .orElse(part.latest() + 1);
       part.history().fileNames().stream()
-          .limit(mustStop ? PUBLISHER_FIRST - 1 : part.latest())
+          .limit(omitted - 1L)
           .skip(installed)
           .forEach(file -> words.add("-f schema/migrations/%s/%s".formatted(part, file)));
     }

@@ -165,7 +165,7 @@ public final class ServerRules {
     return Diagnosis.of(
             Condition.SYNCHRONOUS_STANDBY,
             (chosen.isEmpty()
-                    ? "Commits may stall, and reach no replica"
+                    ? "The connector does not stream its slot, which stops a one-table setup"
                     : SynchronousStandbys.IMPACT)
                 + ": "
                 + standbys.problem(chosen),

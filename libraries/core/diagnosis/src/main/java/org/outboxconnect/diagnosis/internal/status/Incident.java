@@ -96,9 +96,7 @@ public record Incident(Finding cause, List<Finding> effects) {
     if (finding.kind() != Condition.NEEDS_REPAIR || status == null) {
       return false;
     }
-    // A polling relay refuses to start with a cached sequence.
-    boolean stopsRelay = status.isPolling() && "sequence_cached".equals(status.problemCode());
-    return status.readsTable() || (status.risksOrder() && !stopsRelay);
+    return status.readsTable() || status.risksOrder();
   }
 
   /**

@@ -119,7 +119,7 @@ class KeptEventsVerdictsTest {
     "slot_undecodable, NEEDS_REPAIR,    WARNING",
     "slot_stalled,     NEEDS_REPAIR,    WARNING",
     "relay_unknown,    NEEDS_REPAIR,    WARNING",
-    "sequence_cached,  NEEDS_REPAIR,    WARNING",
+    "sequence_cached,  NEEDS_REPAIR,    CRITICAL",
     "order_move_failed, NEEDS_REPAIR,   WARNING",
     "rows_unsettled,   NEEDS_REPAIR,    CRITICAL"
   })
