@@ -52,6 +52,7 @@ public final class CdcTask extends SourceTask {
 
   private CdcConfig config;
   private RestartChannel restarts;
+  private boolean hasPolled;
   private volatile @Nullable Delivery delivery;
   private volatile @Nullable RelaySource source;
 
@@ -164,6 +165,13 @@ public final class CdcTask extends SourceTask {
 
   @Override
   public synchronized List<SourceRecord> poll() throws InterruptedException {
+    if (!hasPolled) {
+      // An exactly-once worker commits even this empty batch, and so reveals itself before any
+      // event
+      // is sent. Only with OutboxInterceptor can the task see that in the producer's settings.
+      hasPolled = true;
+      return List.of();
+    }
     return requireNonNull(delivery).poll();
   }
 

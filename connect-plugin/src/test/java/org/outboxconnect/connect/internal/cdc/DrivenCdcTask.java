@@ -108,12 +108,16 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
       acknowledge(record);
       storedOffset = new HashMap<>(record.sourceOffset());
     }
-    if (confirms && !records.isEmpty()) {
-      // Only an exactly-once worker calls this on the task's thread.
-      CompletableFuture.runAsync(
-              task::commit, isTransactional ? Runnable::run : ForkJoinPool.commonPool())
-          .join();
+    if (confirms && (isTransactional || !records.isEmpty())) {
+      commit();
     }
+  }
+
+  /** Only an exactly-once worker does this on the task's thread. */
+  private void commit() {
+    CompletableFuture.runAsync(
+            task::commit, isTransactional ? Runnable::run : ForkJoinPool.commonPool())
+        .join();
   }
 
   /**
@@ -123,16 +127,19 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   void killAfter(int count, CdcDatabase database) throws Exception {
     int total = events.size() + count;
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    List<SourceRecord> records = List.of();
+
     while (events.size() < total) {
       assertThat(deadline - System.nanoTime()).as("the time left after %s", payloads).isPositive();
-      records.forEach(this::acknowledge);
-      records = List.copyOf(task.poll());
+      List<SourceRecord> records = List.copyOf(task.poll());
       for (SourceRecord record : records) {
         if (events.size() < total) {
           collect(record);
           storedOffset = new HashMap<>(record.sourceOffset());
         }
+      }
+      if (events.size() < total) {
+        records.forEach(this::acknowledge);
+        commit();
       }
     }
     database.disconnectRelay();

@@ -49,6 +49,16 @@ class ExactlyOnceIT {
     assertDelivers(range(1, 6_000));
   }
 
+  /** The task cannot see the producer's settings, as with the preset without overrides. */
+  @Test
+  void should_repeat_nothing_of_the_first_batch_without_the_interceptor() throws Exception {
+    database.write("outbox_write", 1, 10);
+
+    kill(new DrivenCdcTask(database.settings(), null, true), 5);
+
+    assertDelivers(range(1, 10));
+  }
+
   @Test
   void should_repeat_nothing_that_the_stream_has_supplied() throws Exception {
     DrivenCdcTask task = start();

@@ -38,7 +38,8 @@ class FailedSessionIT {
       writer.pollUntil(task, () -> !task.held.isEmpty());
       database.disconnectRelay();
 
-      assertThat(database.texts("SELECT 1 FROM outbox_held")).hasSize(501);
+      assertThat(database.texts("SELECT payload FROM outbox JOIN outbox_held ON id = event_id"))
+          .contains(Integer.toString(LAST_HELD));
       task.topics = SourceRecord::topic;
       task.held.forEach(task::acknowledge);
       task.confirms = true;

@@ -74,6 +74,24 @@ class ExactlyOnceKillsIT {
     }
   }
 
+  /** The task learns from the worker's first commit that it has to record each event. */
+  @Test
+  @Tag("extended")
+  void should_number_each_event_although_the_connector_has_no_interceptor() throws Exception {
+    TopicFaults faults = new TopicFaults(PIPELINE);
+    try {
+      PIPELINE.run(
+          "SELECT outbox_write('Numbered', 'a', 'Made', to_jsonb(n)) FROM generate_series(1, 100) AS n");
+      PIPELINE.create(
+          CdcPipeline.withOneTask(PIPELINE.packagedConnector("outbox-cdc-no-overrides.json")));
+      PIPELINE.awaitSettled();
+
+      assertThat(PIPELINE.texts("SELECT last_number >= 100 FROM outbox_runs")).containsExactly("t");
+    } finally {
+      faults.removeRelays();
+    }
+  }
+
   /** Row locks keep the delivered rows pending, so the next task finds them in the table. */
   @Test
   @Tag("extended")
