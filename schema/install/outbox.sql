@@ -9907,6 +9907,8 @@ EXECUTE pg_catalog.replace($source$
 --
 -- Another run is kept for a day after its last number, because Connect may still store one of its offsets. The caller may
 -- also be a task that was frozen, and whose successor still needs its record.
+--
+-- After a TRUNCATE of all tables, outboxctl enters a run that is named after the slot. It stands for the next run that resumes.
 CREATE FUNCTION outbox_cdc_resume(slot text, run_id uuid, last bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9927,6 +9929,8 @@ BEGIN
   END LOOP;
   WITH expired AS (DELETE FROM outbox_home.outbox_runs WHERE slot_name = slot AND run <> run_id AND noted_at < now() - interval '1 day' RETURNING run)
   DELETE FROM outbox_home.outbox_run_rows WHERE slot_name = slot AND (run = run_id OR run IN (TABLE expired));
+  WITH placeholder AS (DELETE FROM outbox_home.outbox_runs WHERE run = md5(slot)::uuid RETURNING run)
+  INSERT INTO outbox_home.outbox_runs SELECT run_id, slot, last, now() FROM placeholder ON CONFLICT DO NOTHING;
   RETURN EXISTS (SELECT FROM outbox_home.outbox_runs WHERE run = run_id AND last_number >= last);
 END
 $function$;

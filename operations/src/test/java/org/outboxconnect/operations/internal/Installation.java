@@ -273,12 +273,14 @@ public final class Installation implements AfterEachCallback {
     return values.get();
   }
 
-  /** Stops the connector, and waits until it has released its slot. */
+  /** Stops the connector, and waits until it has released its slot and its lock. */
   public void stopConnector() {
     rest().stop(name);
     Wait.require("the stop", DEADLINE, () -> rest().status(name).tasks().isEmpty());
     await(
         "SELECT count(*) = 0 FROM pg_replication_slots WHERE database = current_database() AND active");
+    await(
+        "SELECT count(*) = 0 FROM pg_locks JOIN pg_database ON oid = database WHERE datname = current_database() AND locktype = 'advisory'");
   }
 
   /** Runs statements as superuser, each in its own transaction. */

@@ -168,7 +168,7 @@ class AdoptionIT {
     assertThat(
             database.texts(
                 """
-                SELECT tgname FROM pg_trigger WHERE tgname !~ '^outbox_(replay|order|removed_by_)' UNION ALL SELECT state FROM outbox_adoptions
+                SELECT tgname FROM pg_trigger WHERE tgname !~ '^outbox_(replay|order|keep)' UNION ALL SELECT state FROM outbox_adoptions
                 UNION ALL SELECT 'queued' FROM outbox_adoption_queue UNION ALL SELECT 'written' FROM outbox
                 UNION ALL SELECT 'marked' FROM app.outbox WHERE published_at IS NOT NULL\
                 """))

@@ -46,7 +46,7 @@ class PollerRoleIT {
 
   @BeforeEach
   void append() throws SQLException {
-    database.run("TRUNCATE outbox, outbox_parked");
+    database.removeRows("TRUNCATE outbox, outbox_parked");
     Event.call(database.admin(), "outbox_append", anEvent());
   }
 

@@ -35,6 +35,13 @@ public final class LeftoverSlot {
         AND pubname NOT IN (SELECT pubname FROM pg_publication_tables)
       """;
 
+  /** Until a connector has started, only the registry names its slot. */
+  private static final String LISTED =
+      """
+      SELECT true FROM %1$s.outbox_slots WHERE slot_name = ?
+      UNION ALL SELECT true FROM %1$s.outbox_registry WHERE ? ~ ('^' || slot_name || '(_[0-9]+_[0-9]+)?$') AND relay <> 'polling'
+      """;
+
   private static final Pattern SHARD = Pattern.compile("(.+)_(\\d+)_\\d+");
 
   private LeftoverSlot() {}
@@ -106,8 +113,7 @@ public final class LeftoverSlot {
       if (mayRead && isMigratedAgain(database, home, slot)) {
         continue;
       }
-      String listed = "SELECT true FROM %s.outbox_slots WHERE slot_name = ?";
-      if (!mayRead || database.holds(listed.formatted(Sql.identifier(home)), slot)) {
+      if (!mayRead || database.holds(LISTED.formatted(Sql.identifier(home)), slot, slot)) {
         return true;
       }
     }

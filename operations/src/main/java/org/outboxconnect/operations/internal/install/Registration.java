@@ -54,6 +54,13 @@ public final class Registration {
       DELETE FROM outbox_copying WHERE slot_name IN (%2$s);
       """;
 
+  /** Lets {@code outbox_cdc_resume} accept the offset whose record was truncated too. */
+  private static final String ACCEPT_OFFSET =
+      """
+      INSERT INTO outbox_runs SELECT md5(slot_name)::uuid, slot_name, 0, now() FROM outbox_shards
+      WHERE outbox_table = %s::regclass AND slot_name NOT IN (SELECT slot_name FROM outbox_runs);
+      """;
+
   private Registration() {}
 
   /**
@@ -112,6 +119,9 @@ public final class Registration {
     }
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
+      if (database.hasOur("outbox_runs")) {
+        sql.append(ACCEPT_OFFSET.formatted(Sql.literal(outbox.table())));
+      }
       if (outbox.isPolled()) {
         sql.append(
             "SELECT outbox_set_relay('polling'::text, outbox => %s::regclass);\n"
