@@ -43,7 +43,7 @@ public final class ConnectWorker {
   private double skippedRecords;
   private boolean isCancelled;
   private volatile boolean hasSkippedCurrent;
-  private volatile @Nullable Thread taskThread;
+  private volatile Thread taskThread = Thread.currentThread();
   private volatile @Nullable Batch batch;
 
   /**
