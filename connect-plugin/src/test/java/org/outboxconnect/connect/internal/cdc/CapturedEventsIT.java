@@ -118,6 +118,7 @@ class CapturedEventsIT {
       database.run(
           "DROP TABLE events",
           "SELECT outbox_create('public', 'events', 'previous', 'everything')");
+      grant("events");
       database.write("events_write", 3, 3);
       assertThat(task.await(3)).endsWith(3);
     }
@@ -136,7 +137,8 @@ class CapturedEventsIT {
       database.write("outbox_write", 4, 4);
       assertThat(task.await(4)).isEqualTo(range(1, 4));
 
-      database.run("SELECT outbox_create('public', 'archive')");
+      database.run("TRUNCATE archive", "SELECT outbox_create('public', 'archive')");
+      grant("archive");
       database.write("archive_append", 5, 5);
       assertThat(task.await(5)).isEqualTo(range(1, 5));
     }
@@ -194,6 +196,8 @@ class CapturedEventsIT {
       throws Exception {
     database.run(
         "SELECT outbox_create('public', 'replaced'), outbox_create_partitioned('public', 'daily', 1)");
+    grant("replaced");
+    grant("daily");
     publishAllTables();
     try (DrivenCdcTask registers = new DrivenCdcTask(database.settings())) {
       registers.await(0);
@@ -205,13 +209,14 @@ class CapturedEventsIT {
         "ALTER TABLE moved RENAME TO moved_again",
         "INSERT INTO moved_again VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '3')",
         "CREATE TABLE replaced (LIKE moved_again INCLUDING ALL)");
-    database.write("replaced_append", 4, 4);
+    database.run("INSERT INTO replaced VALUES (gen_random_uuid(), 'order', 'a', 'Placed', '4')");
     database.write("daily_append", 5, 5);
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       assertThat(task.await(4)).containsExactlyInAnyOrder(1, 2, 3, 5).containsSubsequence(1, 2, 3);
 
       database.run("SELECT outbox_create('public', 'replaced')");
+      grant("replaced");
       assertThat(task.await(5)).hasSize(5).endsWith(4);
     }
   }
@@ -223,6 +228,14 @@ class CapturedEventsIT {
         "DROP PUBLICATION outbox",
         "CREATE PUBLICATION outbox FOR ALL TABLES WITH (publish = 'insert')",
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+  }
+
+  /** Lets the connector read and settle an outbox's rows. */
+  private void grant(String outbox) throws SQLException {
+    try (Connection admin = database.connect()) {
+      CdcDatabase.run(admin, "SET outbox.table_name = " + outbox);
+      SchemaScripts.ROLES.apply(admin);
+    }
   }
 
   @Test

@@ -226,6 +226,11 @@ public final class DebeziumStream implements ChangeStream {
     unrelated.verify(publishedTables);
   }
 
+  /** Throws if Debezium omits a table that has since become an outbox. */
+  void verify() throws SQLException {
+    unrelated.verify();
+  }
+
   @Override
   public void confirm(Position position) throws SQLException, InterruptedException {
     if (tap != null && tap.watches()) {

@@ -11,23 +11,22 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.LiveChanges;
 import org.outboxconnect.contract.internal.Daemons;
 
 /** Polls a stream on a thread of its own, so that nothing in Debezium can keep an event waiting. */
 public final class PumpedStream implements LiveChanges {
 
-  private final ChangeStream stream;
+  private final DebeziumStream stream;
   private final BlockingQueue<List<SourceRecord>> batches = new ArrayBlockingQueue<>(1);
   private volatile @Nullable Throwable failure;
   private volatile boolean isClosed;
 
-  private PumpedStream(ChangeStream stream) {
+  private PumpedStream(DebeziumStream stream) {
     this.stream = stream;
   }
 
-  public static LiveChanges start(ChangeStream stream, String slot) {
+  public static LiveChanges start(DebeziumStream stream, String slot) {
     PumpedStream pumped = new PumpedStream(stream);
     Daemons.named("outbox-stream-" + slot).newThread(pumped::pump).start();
     return pumped;
@@ -42,7 +41,7 @@ public final class PumpedStream implements LiveChanges {
           isTaken = batches.offer(changes, 100, TimeUnit.MILLISECONDS);
         }
       }
-    } catch (SQLException | InterruptedException | RuntimeException e) {
+    } catch (InterruptedException | RuntimeException e) {
       failure = e;
     }
   }
@@ -58,6 +57,11 @@ public final class PumpedStream implements LiveChanges {
   @Override
   public void confirm(Position position) throws SQLException, InterruptedException {
     stream.confirm(position);
+    try {
+      stream.verify();
+    } catch (SQLException e) {
+      failure = e; // The next stream includes the new outbox.
+    }
   }
 
   @Override

@@ -71,22 +71,23 @@ final class UnrelatedTables {
         .collect(Collectors.joining());
   }
 
+  /** Calls {@link #verify()} if the hash of the published tables has changed. */
+  void verify(long publishedTables) throws SQLException {
+    if (publishedTables != verifiedTables) {
+      verify();
+      verifiedTables = publishedTables;
+    }
+  }
+
   /**
    * Throws if a table that the relay needs has a name that is on Debezium's exclude list. That can
    * happen if the table was added to the publication after the list was made. Debezium then skips
-   * the table's changes.
-   *
-   * <p>The skipped changes are not lost. The relay calls this method before it hands any later
-   * change to Connect, so the slot has not advanced past them. The exception makes the task
-   * reconnect with a new exclude list, and the slot then delivers the skipped changes again.
+   * the table's changes, until the exception makes the task open a stream with a new list.
    */
-  void verify(long publishedTables) throws SQLException {
-    if (publishedTables != verifiedTables) {
-      if (wanted().stream().anyMatch(excluded::contains)) {
-        throw new SQLException(
-            "The publication contains a table that Debezium's current filter excludes", "55000");
-      }
-      verifiedTables = publishedTables;
+  void verify() throws SQLException {
+    if (wanted().stream().anyMatch(excluded::contains)) {
+      throw new SQLException(
+          "The publication contains a table that Debezium's current filter excludes", "55000");
     }
   }
 
