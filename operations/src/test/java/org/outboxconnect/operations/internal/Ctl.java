@@ -101,17 +101,27 @@ public record Ctl(Map<String, Supplier<String>> variables, String input, boolean
 
   /** Aborts a command just before a step of its plan, without running any of its error handling. */
   public void abortBeforeStep(int step, String... arguments) {
+    Runnable abort =
+        () -> {
+          throw new Aborted();
+        };
+    assertThatExceptionOfType(Aborted.class)
+        .isThrownBy(() -> runBeforeStep(step, abort, arguments).exits(0));
+  }
+
+  /** Runs a command, and an action just before a step of its plan. */
+  public Result runBeforeStep(int step, Runnable action, String... arguments) {
     StringWriter out =
         new StringWriter() {
           @Override
           public void write(String text, int offset, int length) {
             if (text.startsWith("Step " + step + " of")) {
-              throw new Aborted();
+              action.run();
             }
             super.write(text, offset, length);
           }
         };
-    assertThatExceptionOfType(Aborted.class).isThrownBy(() -> run(out, arguments).exits(0));
+    return run(out, arguments);
   }
 
   private static final class Aborted extends Error {

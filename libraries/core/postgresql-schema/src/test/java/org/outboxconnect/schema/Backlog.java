@@ -39,7 +39,7 @@ enum Backlog {
         WITHOUT_SLOT.create(database, events);
         SchemaScripts.ADMIN.apply(database.admin());
       }
-      case PARKED, QUEUED, TOPIC_DENIED -> 
+      case PARKED, QUEUED, TOPIC_DENIED ->
           database.run(
               write("outbox_write", events),
               CdcRelay.hold("outbox", "true", "position", name().toLowerCase(Locale.ROOT)));
@@ -50,7 +50,8 @@ enum Backlog {
     switch (this) {
       case IN_SLOT, POLLED -> database.run("UPDATE outbox SET published_at = now()");
       case WITHOUT_SLOT, BEFORE_SLOT -> database.removeRows("DELETE FROM outbox");
-      case PARKED, QUEUED, TOPIC_DENIED -> database.removeRows("DELETE FROM outbox_held; DELETE FROM outbox");
+      case PARKED, QUEUED, TOPIC_DENIED ->
+          database.removeRows("DELETE FROM outbox_held; DELETE FROM outbox");
     }
   }
 }

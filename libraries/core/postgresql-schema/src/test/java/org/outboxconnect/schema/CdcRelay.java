@@ -52,7 +52,9 @@ final class CdcRelay {
     return deliverFromTable(connection, "outbox", "outbox");
   }
 
-  /** Settles the rows of a table in schema public that wait for a slot, and returns their payloads. */
+  /**
+   * Settles the rows of a table in schema public that wait for a slot, and returns their payloads.
+   */
   static List<String> deliverFromTable(Connection connection, String slot, String table)
       throws SQLException {
     String isWaiting =

@@ -173,14 +173,17 @@ class HeldEventsIT {
   /** Holds an event as if the relay had read it two hours ago. */
   private void hold(String table, int number, String state) throws SQLException {
     Sql.run(relay, CdcRelay.hold(table, "id = '%s'".formatted(id(number)), "position", state));
-    database.run("UPDATE outbox_held SET committed_at = now() - interval '2 hours' WHERE event_id = '%s'".formatted(id(number)));
+    database.run(
+        "UPDATE outbox_held SET committed_at = now() - interval '2 hours' WHERE event_id = '%s'"
+            .formatted(id(number)));
   }
 
   private void outcome(int number, String outcome) throws SQLException {
     outcome("outbox", number, outcome, "NULL");
   }
 
-  private void outcome(String table, int number, String outcome, String reason) throws SQLException {
+  private void outcome(String table, int number, String outcome, String reason)
+      throws SQLException {
     Sql.run(
         relay,
         "SELECT outbox_cdc_held_results('outbox', '%s', '{%d}', '{%s}', '{%s}', '{Order.events}', '{%s}')"

@@ -65,7 +65,9 @@ class HoldingEventsIT {
         "SELECT outbox_correct(md5('2')::uuid, '{\"payload\": 3}')",
         "SELECT outbox_release(ARRAY[md5('2')::uuid])");
 
-    assertThat(database.texts("SELECT state, payload FROM outbox_held FULL JOIN outbox ON id = event_id"))
+    assertThat(
+            database.texts(
+                "SELECT state, payload FROM outbox_held FULL JOIN outbox ON id = event_id"))
         .containsExactly("queued|3");
   }
 
@@ -76,6 +78,7 @@ class HoldingEventsIT {
   }
 
   private static String holding(int first, int last, String hash) {
-    return CdcRelay.hold("outbox", "position BETWEEN %d AND %d".formatted(first, last), hash, "queued");
+    return CdcRelay.hold(
+        "outbox", "position BETWEEN %d AND %d".formatted(first, last), hash, "queued");
   }
 }

@@ -53,7 +53,8 @@ class KeptRowsIT extends DatabasePerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
-  void should_keep_the_order_of_commits_when_a_writer_is_overtaken(String level) throws SQLException {
+  void should_keep_the_order_of_commits_when_a_writer_is_overtaken(String level)
+      throws SQLException {
     createDaily();
     String begin = "SET TRANSACTION ISOLATION LEVEL " + level;
     for (String table : List.of("outbox", "daily")) {
@@ -122,7 +123,8 @@ class KeptRowsIT extends DatabasePerTest {
           ADD number integer GENERATED ALWAYS AS IDENTITY, ADD label text GENERATED ALWAYS AS (aggregate_id || '!') STORED\
         """,
         "ALTER TABLE outbox DROP gone",
-        "CREATE ROLE orm_%1$s; GRANT INSERT, DELETE ON outbox TO orm_%1$s".formatted(database.name()));
+        "CREATE ROLE orm_%1$s; GRANT INSERT, DELETE ON outbox TO orm_%1$s"
+            .formatted(database.name()));
     String columns = "SELECT id, position, created_at, \"Tenant Id\", number, label FROM outbox";
     String asOrm = "SET ROLE orm_" + database.name();
 
@@ -139,7 +141,8 @@ class KeptRowsIT extends DatabasePerTest {
   void should_fail_a_trigger_that_deletes_the_row_again(String timing) throws SQLException {
     database.run(
         "CREATE FUNCTION removes() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM public.outbox WHERE id = NEW.id; RETURN NULL; END'",
-        "CREATE CONSTRAINT TRIGGER own AFTER INSERT ON outbox %s FOR EACH ROW EXECUTE FUNCTION removes()".formatted(timing),
+        "CREATE CONSTRAINT TRIGGER own AFTER INSERT ON outbox %s FOR EACH ROW EXECUTE FUNCTION removes()"
+            .formatted(timing),
         "SET statement_timeout = '10s'");
 
     assertThatThrownBy(() -> database.run(insert(1)))
@@ -166,7 +169,8 @@ class KeptRowsIT extends DatabasePerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"})
-  void should_keep_the_order_of_rows_that_one_statement_deletes_under_immediate_constraints(String level) throws SQLException {
+  void should_keep_the_order_of_rows_that_one_statement_deletes_under_immediate_constraints(
+      String level) throws SQLException {
     Sql.run(writer, "SET TRANSACTION ISOLATION LEVEL " + level, "SET CONSTRAINTS ALL IMMEDIATE");
     Sql.run(writer, insert(1), insert(2), "DELETE FROM outbox");
     writer.commit();
@@ -183,7 +187,8 @@ class KeptRowsIT extends DatabasePerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"unknown", "polling"})
-  void should_let_anybody_empty_an_outbox_without_the_cdc_relay_or_a_slot(String relay) throws SQLException {
+  void should_let_anybody_empty_an_outbox_without_the_cdc_relay_or_a_slot(String relay)
+      throws SQLException {
     database.run("SELECT outbox_set_relay('%s')".formatted(relay), insert(1), "DELETE FROM outbox");
     database.run(both("outbox", 2));
     assertThat(order("outbox")).isEmpty();
@@ -217,9 +222,12 @@ class KeptRowsIT extends DatabasePerTest {
       subscriber.run(
           "SELECT outbox_set_relay('cdc')", // as a copy of the registry says
           "CREATE SUBSCRIPTION copy CONNECTION 'postgres://%s:%s@%s:%d/%s' PUBLICATION copy WITH (create_slot = false, copy_data = false)"
-              .formatted(server.user(), server.password(), server.host(), server.port(), database.name()));
+              .formatted(
+                  server.user(), server.password(), server.host(), server.port(), database.name()));
       try {
-        await().atMost(Duration.ofMinutes(1)).until(() -> subscriber.texts(rows).equals(database.texts(rows)));
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> subscriber.texts(rows).equals(database.texts(rows)));
       } finally {
         subscriber.run("DROP SUBSCRIPTION copy");
       }
@@ -233,7 +241,8 @@ class KeptRowsIT extends DatabasePerTest {
   private void assertRefused(String statement, String text) throws SQLException {
     assertThatThrownBy(() -> Sql.run(writer, statement))
         .hasMessageContaining(text)
-        .isInstanceOfSatisfying(SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(IN_USE));
+        .isInstanceOfSatisfying(
+            SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(IN_USE));
     writer.rollback();
   }
 
@@ -260,6 +269,7 @@ class KeptRowsIT extends DatabasePerTest {
   }
 
   private static String order(String table) throws SQLException {
-    return String.join(" ", database.texts("SELECT payload FROM %s ORDER BY position".formatted(table)));
+    return String.join(
+        " ", database.texts("SELECT payload FROM %s ORDER BY position".formatted(table)));
   }
 }

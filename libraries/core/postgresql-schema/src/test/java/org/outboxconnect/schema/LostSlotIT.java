@@ -93,10 +93,13 @@ class LostSlotIT extends DatabasePerTest {
   }
 
   @Test
-  void should_spill_and_report_no_gap_beside_a_role_that_deletes_its_own_rows() throws SQLException {
+  void should_spill_and_report_no_gap_beside_a_role_that_deletes_its_own_rows()
+      throws SQLException {
     database.run("CREATE ROLE direct LOGIN IN ROLE outbox_owner");
     try (Connection direct = database.connectAs("direct")) {
-      Sql.run(direct, "SELECT outbox_append('Order', '42', 'Placed', '2'); DELETE FROM outbox WHERE payload = '2'");
+      Sql.run(
+          direct,
+          "SELECT outbox_append('Order', '42', 'Placed', '2'); DELETE FROM outbox WHERE payload = '2'");
       assertThat(database.texts(SPILL)).containsExactly("null");
       database.dropSlot();
       SchemaScripts.ADMIN.apply(database.admin());

@@ -53,7 +53,8 @@ class RestoredRowsIT {
   }
 
   @Test
-  void should_keep_the_slots_order_of_rows_that_were_written_before_they_could_move() throws SQLException {
+  void should_keep_the_slots_order_of_rows_that_were_written_before_they_could_move()
+      throws SQLException {
     row(1, "Overtaken");
     row(2, "First");
     hold(2, 2, "First", "parked");

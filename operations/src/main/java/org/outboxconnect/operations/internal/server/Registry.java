@@ -102,9 +102,7 @@ public final class Registry {
             hasMarks ? "outbox_table IN (SELECT outbox_table FROM outbox_marks)" : "false"));
   }
 
-  /**
-   * Whether the installation has V37, which drops the table {@code outbox_marks}.
-   */
+  /** Whether the installation has V37, which drops the table {@code outbox_marks}. */
   public static boolean isConverted(PostgresDatabase database) throws SQLException {
     return !database.holds(
         "SELECT true FROM pg_class AS registry JOIN pg_class AS marks USING (relnamespace) WHERE registry.oid = to_regclass('outbox_registry') AND marks.relname = 'outbox_marks' AND marks.relkind = 'r'");

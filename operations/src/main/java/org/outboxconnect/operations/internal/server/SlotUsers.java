@@ -49,9 +49,7 @@ public record SlotUsers(PostgresDatabase database, String slot, String publicati
     return database.texts(HOMES, publication);
   }
 
-  /**
-   * Returns the error for a slot that can have the only copy of an event, or else null.
-   */
+  /** Returns the error for a slot that can have the only copy of an event, or else null. */
   public @Nullable CommandException refusal() throws SQLException {
     Map<String, Integer> versions =
         SchemaMigrator.versions(database.connection(), SchemaScripts.OUTBOX);

@@ -406,12 +406,19 @@ class OneTableMoveIT {
     orders.run("install").exits(0);
     try (Connection writer = shop.dataSource().getConnection();
         Statement statement = writer.createStatement()) {
+      CompletableFuture<Boolean> hasStopped = new CompletableFuture<>();
+      CompletableFuture<Boolean> hasInserted = new CompletableFuture<>();
+      Runnable pause =
+          () -> {
+            hasStopped.complete(true);
+            hasInserted.join();
+          };
       CompletableFuture<Ctl.Result> uninstall =
-          CompletableFuture.supplyAsync(() -> shop.ctl().run("uninstall", "--yes"));
-      // The check of the dependent objects has ended once the command waits for the relay.
-      shop.await(
-          "SELECT true FROM pg_stat_activity WHERE application_name = 'outboxctl' AND query LIKE '%active AND confirmed_flush_lsn <%'");
+          CompletableFuture.supplyAsync(
+              () -> shop.ctl().runBeforeStep(4, pause, "uninstall", "--yes"));
+      Wait.require("the last step", Installation.DEADLINE, hasStopped::isDone);
       statement.execute("BEGIN; " + INSERT.formatted("public", ++orders.written, "NULL"));
+      hasInserted.complete(true);
       shop.await(
           "SELECT true FROM pg_stat_activity WHERE application_name = 'outboxctl' AND (wait_event_type = 'Lock' OR wait_event = 'PgSleep')");
       statement.execute("COMMIT");

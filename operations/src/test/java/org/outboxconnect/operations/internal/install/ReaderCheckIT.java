@@ -28,7 +28,8 @@ class ReaderCheckIT {
 
   private void installReleased() throws SQLException {
     InstallDatabaseIT.apply(shop, SchemaScripts.OUTBOX.scripts().subList(0, 42));
-    shop.run(Sql.files("outbox", OutboxSetup.ROLES, "admin/2_publication.sql").toArray(String[]::new));
+    shop.run(
+        Sql.files("outbox", OutboxSetup.ROLES, "admin/2_publication.sql").toArray(String[]::new));
     shop.run(
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
         "SELECT outbox_start_baselines('outbox'), outbox_cdc_register('outbox', 'outbox')");
@@ -74,7 +75,9 @@ class ReaderCheckIT {
         "ALTER SEQUENCE outbox_position_seq CACHE 1",
         "DROP PUBLICATION reporting",
         "ALTER PUBLICATION outbox DROP TABLE own");
-    assertThat(alone.run("install", "--yes").exits(0).text()).contains("is installed").doesNotContain("may not read");
+    assertThat(alone.run("install", "--yes").exits(0).text())
+        .contains("is installed")
+        .doesNotContain("may not read");
   }
 
   @Test
@@ -90,7 +93,8 @@ class ReaderCheckIT {
   @Test
   void should_refuse_a_worker_with_the_earlier_plugin() throws Exception {
     installReleased();
-    HttpServer worker = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer worker =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     worker.createContext(
         "/",
         exchange -> {
@@ -106,7 +110,13 @@ class ReaderCheckIT {
     try {
       String url = "http://127.0.0.1:" + worker.getAddress().getPort();
 
-      assertThat(shop.ctl().withoutKafka().with("OUTBOXCTL_CONNECT", url).run("install", "--yes").exits(1).err())
+      assertThat(
+              shop.ctl()
+                  .withoutKafka()
+                  .with("OUTBOXCTL_CONNECT", url)
+                  .run("install", "--yes")
+                  .exits(1)
+                  .err())
           .contains("plugin of release 0.10.0", "replace the plugin");
     } finally {
       worker.stop(0);
@@ -115,23 +125,29 @@ class ReaderCheckIT {
   }
 
   @Test
-  void should_restart_the_new_connector_that_has_failed_on_the_earlier_schema() throws SQLException {
+  void should_restart_the_new_connector_that_has_failed_on_the_earlier_schema()
+      throws SQLException {
     // The worker accepts a connector only for a current schema.
     shop.installSchema();
     shop.start(shop.connector("outbox-cdc.json"));
     shop.stopConnector();
     shop.rest().deleteOffsets(shop.name());
-    shop.run("SELECT pg_drop_replication_slot('outbox')", "DROP PUBLICATION outbox; DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+    shop.run(
+        "SELECT pg_drop_replication_slot('outbox')",
+        "DROP PUBLICATION outbox; DROP SCHEMA public CASCADE; CREATE SCHEMA public");
     installReleased();
     shop.write(1, 2);
     shop.rest().resume(shop.name());
-    Wait.require("the task to fail", Installation.DEADLINE, () -> shop.rest().status(shop.name()).failed());
+    Wait.require(
+        "the task to fail", Installation.DEADLINE, () -> shop.rest().status(shop.name()).failed());
 
     shop.run("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY");
-    assertThat(shop.ctl().run("install", "--yes").exits(1).err()).contains("BYPASSRLS", "Nothing was changed");
+    assertThat(shop.ctl().run("install", "--yes").exits(1).err())
+        .contains("BYPASSRLS", "Nothing was changed");
     shop.run("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY");
 
-    assertThat(shop.ctl().run("install", "--yes", "--test-event").exits(0).out()).contains("was delivered");
+    assertThat(shop.ctl().run("install", "--yes", "--test-event").exits(0).out())
+        .contains("was delivered");
     assertThat(shop.delivered(2)).containsExactly("1", "2");
   }
 }

@@ -31,7 +31,8 @@ class StandbyDumpIT {
           "INSERT INTO orders (note) SELECT md5(n::text) FROM generate_series(1, 50000) AS n",
           "SELECT count(outbox_write('o', 'a', 'E', to_jsonb(repeat('x', 1700)))) FROM generate_series(1, 20000)");
       assertThat(shop.texts("SELECT count(*) FROM outbox")).containsExactly("20000");
-      shop.run("SET outbox.marking = on; DELETE FROM outbox"); // as the connector does when it has caught up
+      shop.run("SET outbox.marking = on; DELETE FROM outbox"); // as the connector does when it has
+      // caught up
 
       try (PostgresServer standby = primary.startStandby()) {
         standby.set("hot_standby_feedback", "on");

@@ -136,7 +136,9 @@ class UpgradeIT {
             "uninstall --yes")) {
       assertThat(shop.ctl().withoutConnect().run(command.split(" ")).exits(1).text())
           .as(command)
-          .contains(command.startsWith("uninstall") ? "older than V46" : "older than V37", "outboxctl install");
+          .contains(
+              command.startsWith("uninstall") ? "older than V46" : "older than V37",
+              "outboxctl install");
     }
 
     assertThat(shop.texts("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'outbox'"))

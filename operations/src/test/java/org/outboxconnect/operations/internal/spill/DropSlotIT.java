@@ -60,7 +60,8 @@ class DropSlotIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"spill", "drop-slot"})
-  void should_lose_no_event_of_a_superuser_that_deletes_its_own_rows(String command) throws Exception {
+  void should_lose_no_event_of_a_superuser_that_deletes_its_own_rows(String command)
+      throws Exception {
     shop.run("SELECT outbox_cdc_register('outbox', 'outbox')");
     List<String> payloads = IntStream.rangeClosed(1, 20).mapToObj(String::valueOf).toList();
     for (String payload : payloads) {

@@ -63,15 +63,18 @@ class ParkedIT {
     assertThat(housekeeper.run("parked", "discard", ids.get(0), ids.get(2), "-y").exits(0).text())
         .contains("0 parked and 2 waiting", "has already read can still arrive");
 
-    assertThat(db.texts("SELECT id FROM outbox WHERE published_at IS NULL")).containsExactly(ids.get(1));
-    assertThat(db.texts("SELECT id FROM outbox WHERE published_at IS NOT NULL")).containsExactly(ids.get(2));
+    assertThat(db.texts("SELECT id FROM outbox WHERE published_at IS NULL"))
+        .containsExactly(ids.get(1));
+    assertThat(db.texts("SELECT id FROM outbox WHERE published_at IS NOT NULL"))
+        .containsExactly(ids.get(2));
     assertThat(db.texts("SELECT event_id FROM outbox_replay_events()")).isEmpty();
     housekeeper.run("parked", "discard", ids.get(0), ids.get(2), "-y").exits(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"--all", "--reason=topic-name --include-waiting"})
-  void should_delete_a_transient_event_that_the_polling_relay_has_parked(String options) throws Exception {
+  void should_delete_a_transient_event_that_the_polling_relay_has_parked(String options)
+      throws Exception {
     db.installSchema();
     db.write(1, 1);
     db.run(
@@ -79,9 +82,12 @@ class ParkedIT {
         "INSERT INTO outbox_parked (event_id, aggregate_type, aggregate_id, reason, attempts, state)"
             + " SELECT id, aggregate_type, aggregate_id, 'topic-name', 1, 'parked' FROM outbox");
 
-    memberOf(options.equals("--all") ? "housekeeper" : "owner").run(("parked discard -y " + options).split(" ")).exits(0);
+    memberOf(options.equals("--all") ? "housekeeper" : "owner")
+        .run(("parked discard -y " + options).split(" "))
+        .exits(0);
 
-    assertThat(db.texts("SELECT id FROM outbox UNION ALL SELECT event_id FROM outbox_parked")).isEmpty();
+    assertThat(db.texts("SELECT id FROM outbox UNION ALL SELECT event_id FROM outbox_parked"))
+        .isEmpty();
   }
 
   @Test
@@ -160,7 +166,9 @@ class ParkedIT {
     assertThat(moved.text()).contains("even newer ones");
     assertThat(housekeeper.run("parked", "discard", message, "-y").exits(0).text())
         .contains("gone for good");
-    assertThat(db.texts("SELECT state || ' ' || payload FROM outbox_held JOIN outbox ON id = event_id ORDER BY position"))
+    assertThat(
+            db.texts(
+                "SELECT state || ' ' || payload FROM outbox_held JOIN outbox ON id = event_id ORDER BY position"))
         .hasSize(2)
         .first()
         .isEqualTo(
@@ -236,7 +244,9 @@ class ParkedIT {
     housekeeper.run("parked", "discard", "--topic=other", "-y").exits(0);
     housekeeper.run("parked", "discard", "--topic=orders", middle, "-y").exits(2);
 
-    assertThat(db.texts("SELECT state || ' ' || payload FROM outbox_held JOIN outbox ON id = event_id ORDER BY position"))
+    assertThat(
+            db.texts(
+                "SELECT state || ' ' || payload FROM outbox_held JOIN outbox ON id = event_id ORDER BY position"))
         .containsExactly("parked 2", "queued 30", "queued 4");
   }
 

@@ -31,8 +31,8 @@ public final class WidePublications {
       """;
 
   /**
-   * The outbox migrations that a subscriber must not apply before its publisher. They drop tables and
-   * columns whose changes the publisher can still send.
+   * The outbox migrations that a subscriber must not apply before its publisher. They drop tables
+   * and columns whose changes the publisher can still send.
    */
   private static final List<Integer> PUBLISHER_FIRST = List.of(37, 46);
 

@@ -178,7 +178,9 @@ public record RelayStatus(
 
   /** Whether the table can have events in the wrong order, which does not keep them from Kafka. */
   public boolean risksOrder() {
-    return problemCode != null && isAboutOrder(problemCode) && !problemCode.equals("sequence_cached");
+    return problemCode != null
+        && isAboutOrder(problemCode)
+        && !problemCode.equals("sequence_cached");
   }
 
   /** Whether a problem with this code concerns only the order of the table. */

@@ -26,7 +26,8 @@ import org.outboxconnect.storeadmin.internal.PendingEvents;
  *
  * @param named the IDs of further events to list
  */
-record PostgresPendingEvents(PostgresClient database, String outbox, List<String> named) implements PendingEvents {
+record PostgresPendingEvents(PostgresClient database, String outbox, List<String> named)
+    implements PendingEvents {
 
   private static final int MAX_ATTEMPTS = 5;
   private static final int BATCH_EVENTS = 10_000;
