@@ -129,7 +129,8 @@ enum Defect {
         List<RowKey> keys = (List<RowKey>) arguments[0];
         store
             .using()
-            .update(tables -> tables.runRows.removeIf(each -> keys.containsAll(each.rows().keys())));
+            .update(
+                tables -> tables.runRows.removeIf(each -> keys.containsAll(each.rows().keys())));
         calls.pause();
         yield call.proceed();
       }
@@ -169,7 +170,9 @@ enum Defect {
         yield new Page(rows, page.seen(), page.until(), page.sequence());
       }
       case NEVER_SEARCHES_THE_CLOSED_POSITIONS ->
-          call.arguments()[2] == Content.WAITING_KEYS && page.seen().length > 0 && page.seen()[0] < 0
+          call.arguments()[2] == Content.WAITING_KEYS
+                  && page.seen().length > 0
+                  && page.seen()[0] < 0
               ? empty
               : page;
       case SETTLES_A_ROW_WHEN_IT_IS_READ -> {

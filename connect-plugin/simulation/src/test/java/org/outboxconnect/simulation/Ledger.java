@@ -119,7 +119,8 @@ final class Ledger {
       require(mayBeUndone.contains(event), "%s is sent although its commit was undone", event);
       return;
     }
-    require(!server.invisible.contains(commit.startLsn()), "%s is sent before it is visible", event);
+    require(
+        !server.invisible.contains(commit.startLsn()), "%s is sent before it is visible", event);
     require(commit.endLsn() <= server.flushedLsn(), "%s is sent before it is durable", event);
     require(
         mayOutrunStandby() || server.isOnStandby(commit.endLsn()),
@@ -159,7 +160,9 @@ final class Ledger {
     if (!delivered.add(event)) {
       duplicates++;
       require(
-          !isExactlyOnce || mayRepeat.contains(event), "%s arrived twice under exactly-once", event);
+          !isExactlyOnce || mayRepeat.contains(event),
+          "%s arrived twice under exactly-once",
+          event);
     } else if (undelivered.contains(event)) {
       undelivered.stream()
           .takeWhile(earlier -> !earlier.equals(event))
@@ -177,8 +180,8 @@ final class Ledger {
     }
     checkedTables = server.tables();
     BitSet pending = new BitSet();
-    checkedTables.pending.forEach((key, row) ->
-        pending.set(row.event().number(), !checkedTables.unsettled.contains(key)));
+    checkedTables.pending.forEach(
+        (key, row) -> pending.set(row.event().number(), !checkedTables.unsettled.contains(key)));
     for (Event event : undelivered) {
       if (!pending.get(event.number())) {
         require(discarded.contains(event), "The row of %s is settled too early", event);

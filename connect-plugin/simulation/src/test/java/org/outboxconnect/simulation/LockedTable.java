@@ -14,8 +14,7 @@ final class LockedTable implements DelayPhase.Disruption {
   LockedTable(Schedule schedule, TableLocks locks) {
     this.schedule = schedule;
     this.locks = locks;
-    this.table =
-        schedule.oneOf(List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SECOND_OUTBOX));
+    this.table = schedule.oneOf(List.of(Table.HEARTBEATS, Table.REGISTRY, Table.SECOND_OUTBOX));
   }
 
   @Override

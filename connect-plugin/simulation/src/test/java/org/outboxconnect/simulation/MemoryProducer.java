@@ -53,6 +53,7 @@ final class MemoryProducer {
   private final Deque<Sent> records = new ArrayDeque<>();
   private SimulatedTask task;
   private int splits;
+  private int refusals;
 
   /** How many unsent events fit the buffer. Heartbeats are too small to count. */
   int capacity = Integer.MAX_VALUE;
@@ -112,7 +113,7 @@ final class MemoryProducer {
   }
 
   boolean hasFailed() {
-    return records.stream().anyMatch(sent -> sent.state == State.REFUSED);
+    return refusals > 0;
   }
 
   boolean isStalled() {
@@ -131,8 +132,7 @@ final class MemoryProducer {
 
   double metric(String name) {
     return switch (name) {
-      case "record-error-total" ->
-          (double) records.stream().filter(sent -> sent.state == State.REFUSED).count();
+      case "record-error-total" -> refusals;
       case "batch-split-total" -> splits;
       case "buffer-available-bytes" -> {
         // The task's thread reads this while it waits for the outcome of a record.
@@ -176,6 +176,7 @@ final class MemoryProducer {
     schedule.note(
         "refuse " + nameOf(sent.record) + " with " + refusal.get().getClass().getSimpleName());
     sent.state = State.REFUSED;
+    refusals++;
     link.failed(refusal.get(), sent.topic);
     boolean isUnpredictable =
         !(refusal.get() instanceof RecordTooLargeException)
@@ -207,7 +208,8 @@ final class MemoryProducer {
   }
 
   private Optional<Sent> nextOfAnyPartition(Predicate<Sent> isCandidate) {
-    List<Sent> candidates = records.stream().filter(isCandidate).toList();
+    List<Sent> candidates =
+        records.isEmpty() ? List.of() : records.stream().filter(isCandidate).toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
@@ -221,7 +223,8 @@ final class MemoryProducer {
     while (!records.isEmpty() && records.getFirst().state == State.ACKNOWLEDGED) {
       last = records.removeFirst().record;
     }
-    return Optional.ofNullable(last).map(record -> Position.of(new HashMap<>(record.sourceOffset())));
+    return Optional.ofNullable(last)
+        .map(record -> Position.of(new HashMap<>(record.sourceOffset())));
   }
 
   /** Makes the records visible if all are appended, and returns the transaction's offset. */

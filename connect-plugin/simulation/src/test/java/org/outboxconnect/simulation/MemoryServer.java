@@ -86,14 +86,17 @@ final class MemoryServer {
       insert(event, draw(event.outbox()), publication);
     }
 
-    /** Adds a row with an old position that never passes the slot, as an attached partition does. */
+    /**
+     * Adds a row with an old position that never passes the slot, as an attached partition does.
+     */
     void load(Event event) {
       insert(event, -event.number(), Publication.NOTHING);
     }
 
     /** The trigger {@code outbox_keep} inserts the row again, which the stream shows too. */
     void delete(Event event) {
-      Change insert = changes.stream().filter(each -> event.equals(each.event)).findFirst().get();
+      Change insert =
+          changes.stream().filter(each -> event.equals(each.event)).findFirst().orElseThrow();
       insert(event, insert.position, publication);
     }
 

@@ -20,7 +20,12 @@ class PlantedDefectsIT {
    * the defect to another seed, the search continues from there.
    */
   private static final Map<Defect, Long> FIRST_SEEDS =
-      Map.of();
+      Map.of(
+          Defect.IGNORES_A_RESTARTED_SEQUENCE, 45L,
+          Defect.RELEASES_BEFORE_IT_HAS_CAUGHT_UP, 159L,
+          Defect.HOLDS_AN_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE, 404L,
+          Defect.RECORDS_HELD_ROWS_LIKE_OTHERS, 50L,
+          Defect.RESUMES_AFTER_A_WHOLE_BATCH, 66L);
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

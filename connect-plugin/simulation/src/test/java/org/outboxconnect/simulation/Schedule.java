@@ -60,7 +60,11 @@ final class Schedule implements Ticker {
   }
 
   void runOneOf(List<Action> actions) {
-    int left = random.nextInt(actions.stream().mapToInt(Action::weight).sum());
+    int total = 0;
+    for (Action action : actions) {
+      total += action.weight;
+    }
+    int left = random.nextInt(total);
     for (Action action : actions) {
       left -= action.weight;
       if (left < 0) {

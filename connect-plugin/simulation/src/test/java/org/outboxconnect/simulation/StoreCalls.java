@@ -50,6 +50,7 @@ final class StoreCalls {
   final Map<String, Object> notes = new HashMap<>();
 
   final MemoryStore store;
+  private final Map<List<Object>, Object> wrapped = new HashMap<>();
   private final Runnable interleave;
 
   StoreCalls(MemoryStore store, Runnable interleave) {
@@ -89,6 +90,8 @@ final class StoreCalls {
       interleave.run();
     }
     Class<?> type = call.method.getReturnType();
-    return PORTS.contains(type) ? wrap(type, result) : result;
+    return PORTS.contains(type)
+        ? wrapped.computeIfAbsent(List.of(type, result), first -> wrap(type, result))
+        : result;
   }
 }

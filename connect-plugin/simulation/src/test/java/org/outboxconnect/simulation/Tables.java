@@ -88,6 +88,9 @@ final class Tables {
 
   /** The recorded rows of an earlier run stay for a day. */
   boolean areDrained() {
-    return pending.isEmpty() && held.isEmpty() && unsettled.isEmpty() && runRows.stream().noneMatch(recorded -> recorded.run.equals(latestRun));
+    return pending.isEmpty()
+        && held.isEmpty()
+        && unsettled.isEmpty()
+        && runRows.stream().noneMatch(recorded -> recorded.run.equals(latestRun));
   }
 }

@@ -31,7 +31,8 @@ final class Workers {
 
   /** Between the calls of a task, only its own worker acts, unless that is frozen. */
   private MemoryWorker choose() {
-    List<MemoryWorker> running = all.stream().filter(each -> !each.equals(frozen)).toList();
+    List<MemoryWorker> running =
+        frozen == null ? all : all.stream().filter(each -> !each.equals(frozen)).toList();
     if (running.size() == 1) {
       return running.getFirst();
     }

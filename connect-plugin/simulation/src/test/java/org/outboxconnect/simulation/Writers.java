@@ -109,7 +109,8 @@ final class Writers {
     List<String> free =
         reusableIds.stream()
             .skip(Math.max(0, reusableIds.size() - 6))
-            .filter(id -> server.tables().pending.keySet().stream().noneMatch(row -> id.equals(row.id())))
+            .filter(id ->
+                server.tables().pending.keySet().stream().noneMatch(row -> id.equals(row.id())))
             .filter(id ->
                 open.stream()
                     .flatMap(writer -> writer.events.stream())

@@ -66,7 +66,9 @@ public final class SimulatedTask {
             delivery, services, () -> strict(Session.open(services, database.get(), secondSlot)));
   }
 
-  /** Skips each poll's first wait if the gate is open, because a simulated wait never ends early. */
+  /**
+   * Skips each poll's first wait if the gate is open, because a simulated wait never ends early.
+   */
   private Ticker passingOpenGate() {
     return new Ticker() {
       @Override

@@ -109,7 +109,8 @@ final class Release {
       endPass();
       return List.of();
     }
-    needsAnotherPass |= entries.stream().anyMatch(entry -> passedAggregates.contains(entry.aggregate()));
+    needsAnotherPass |=
+        entries.stream().anyMatch(entry -> passedAggregates.contains(entry.aggregate()));
     List<RowKey> free =
         entries.stream().filter(HeldStore.Entry::isFree).map(HeldStore.Entry::key).toList();
     if (free.isEmpty()) {

@@ -10,7 +10,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.postgresql.internal.Positions;
 
 /** Compares {@link Positions} with a set of the closed positions, after seeded random steps. */
 class PositionsTest {
