@@ -18,8 +18,6 @@ import org.outboxconnect.simulation.TableLocks.Table;
 
 /** The pending rows of a {@link MemoryServer}. */
 record MemoryPendingStore(MemoryStore store) implements PendingStore {
-  private static final int FULL_PAGE_ROWS = 8;
-
   @Override
   public void becomeReader() throws SQLException {
     MemoryServer server = store.using();
@@ -84,7 +82,7 @@ record MemoryPendingStore(MemoryStore store) implements PendingStore {
     Tables tables = server.tables();
     boolean seesAll =
         content == Content.WAITING_KEYS && server.defect == Defect.SENDS_A_CHANGE_WITHOUT_A_PASS;
-    int pageRows = store.schedule.fillsBatches ? FULL_PAGE_ROWS : store.pageRows;
+    int pageRows = store.schedule.fillsBatches ? Integer.MAX_VALUE : store.pageRows;
     List<RowKey> found = new ArrayList<>();
     long until = Long.MAX_VALUE;
     for (var row : tables.pending.entrySet()) {

@@ -18,7 +18,7 @@ final class Schedule implements Ticker {
   private final List<String> steps = new ArrayList<>();
   private long nanos;
 
-  /** Whether a poll reads all waiting changes. Tiny batches find races, but cost simulated time. */
+  /** Whether polls and passes read all that waits. Tiny batches find races, but cost time. */
   boolean fillsBatches;
 
   Schedule(long seed) {

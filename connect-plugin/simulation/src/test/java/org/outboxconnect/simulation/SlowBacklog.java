@@ -5,11 +5,12 @@ package org.outboxconnect.simulation;
  * page that was read ahead. That may not starve the second outbox.
  */
 record SlowBacklog(Schedule schedule, Writers writers) implements DelayPhase.Disruption {
-  private static final int ROWS = 100;
+  private static final int ROWS = 40;
 
   @Override
   public void begin() {
     schedule.note("begin " + this);
+    schedule.fillsBatches = false;
     for (int row = 0; row < ROWS; row++) {
       var _ = writers.commit(MemoryServer.FIRST, "order", "k1", Event.Payload.VALID);
     }
@@ -26,7 +27,9 @@ record SlowBacklog(Schedule schedule, Writers writers) implements DelayPhase.Dis
   }
 
   @Override
-  public void end() {}
+  public void end() {
+    schedule.fillsBatches = true;
+  }
 
   @Override
   public String toString() {

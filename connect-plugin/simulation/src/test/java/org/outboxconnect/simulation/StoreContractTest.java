@@ -255,12 +255,12 @@ abstract class StoreContractTest {
     record(new RunOffset.Numbered(run, 2), false, key(4));
     record(new RunOffset.Numbered(run, 4), true, key(2), key(3));
 
+    assertThat(runs.resume(new RunOffset.Numbered(UUID.randomUUID(), 1))).isFalse();
     assertThat(runs.resume(new RunOffset.Numbered(run, 3))).isTrue();
 
     assertThat(keys(Content.ALL_EVENTS)).containsExactly(key(1), key(3), key(5));
     assertThat(held().page(key(0))).map(HeldStore.Entry::key).containsExactly(key(3));
     assertThat(runs.resume(new RunOffset.Numbered(run, 5))).isFalse();
-    assertThat(runs.resume(new RunOffset.Numbered(UUID.randomUUID(), 1))).isFalse();
     runs.note(new RunOffset.Numbered(run, 5));
     assertThat(runs.resume(new RunOffset.Numbered(run, 5))).isTrue();
     assertThat(keys(Content.ALL_EVENTS)).as("resuming has forgotten the rows").hasSize(3);
