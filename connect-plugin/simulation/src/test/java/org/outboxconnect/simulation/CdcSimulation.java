@@ -473,7 +473,7 @@ final class CdcSimulation {
       disruptions.add(() -> new StalledPartition(schedule, broker, worker, heartbeatTopic()));
     }
     disruptions.add(() -> faults);
-    disruptions.add(() -> new SlowBacklog(schedule, writers));
+    disruptions.add(() -> new SlowBacklog(schedule, writers, ledger));
     disruptions.add(() -> new LockedTable(schedule, server.locks));
     if (parks) { // otherwise an operator restarts a failed task
       disruptions.add(() -> new HinderedRestart(schedule, broker, worker, heartbeatTopic()));
