@@ -5692,7 +5692,7 @@ BEGIN
     ('publication.name', CASE WHEN shard.publication_name <> publication
       THEN format('%s is registered for slot "%s" with publication "%s", not "%s"', outbox_table, slot, shard.publication_name, publication) END),
     ('warning', CASE WHEN NOT outbox_home.outbox_is_owned(outbox_table)
-      THEN format('The delivered rows of %s cannot be deleted or marked, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
+      THEN format('The events of %s are not sent, because it does not belong to %I. Run admin/1_roles.sql for it.', outbox_table, current_user)
       ELSE outbox_home.outbox_relay_problem(outbox_table) END),
     ('gap', format('%s at %s: ', outbox_table, entry.possible_gap_at) || entry.possible_gap)) AS finding (kind, detail)
   WHERE shard.slot_name = slot AND finding.detail IS NOT NULL

@@ -43,12 +43,20 @@ class AgreementIT {
     }
   }
 
+  @Test
+  void should_report_a_cached_sequence_as_an_error() throws Exception {
+    withSlotThatIsUpToDate();
+    db.run("ALTER TABLE outbox ALTER position SET CACHE 100");
+
+    assertThat(ctl().run("status").exits(1).out()).contains("sequence_cached", "sends no events");
+    assertThat(ctl().run("doctor").exits(1).out()).containsPattern("ERROR +outbox-problem");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          sequence_cached    | ALTER TABLE outbox ALTER position SET CACHE 100
           sequence_restarted | INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, position) OVERRIDING SYSTEM VALUE VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', 500); SELECT setval('outbox_position_seq', 1)
           order_trigger_off  | ALTER TABLE outbox DISABLE TRIGGER outbox_order
           order_move_failed  | INSERT INTO outbox_unmoved VALUES ('outbox', now(), 1, 'P0001')
