@@ -108,7 +108,7 @@ class PollerRoleIT {
       assertThatThrownBy(() -> Sql.run(connection, statement))
           .hasMessageContaining("permission denied");
       owner.setAutoCommit(false);
-      Sql.run(owner, statement);
+      Sql.run(owner, "SET LOCAL outbox.marking = on", statement);
       owner.rollback();
     }
   }

@@ -98,7 +98,7 @@ class RecoverIT {
   @Test
   void should_leave_a_missing_slot_to_the_connector_and_resume_it() throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
-    shop.await("SELECT count(acknowledged) > 0 FROM outbox_heartbeat");
+    shop.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox'");
     shop.stopConnector();
     shop.write(1, 1);
     shop.run("SELECT pg_drop_replication_slot('outbox')");
