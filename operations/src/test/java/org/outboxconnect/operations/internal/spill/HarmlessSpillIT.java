@@ -106,11 +106,12 @@ class HarmlessSpillIT {
 
   @Test
   void should_refuse_a_slot_whose_events_may_have_no_row() throws Exception {
-    run("CREATE ROLE orm LOGIN; GRANT INSERT, DELETE ON outbox TO orm");
-    assertRefused("orm");
+    run(
+        "INSERT INTO outbox_slots (slot_name, rowless_until) VALUES ('outbox', '0/1') ON CONFLICT (slot_name) DO UPDATE SET rowless_until = '0/1'");
+    assertRefused("from before the upgrade");
 
     run(
-        "REVOKE DELETE ON outbox FROM orm",
+        "UPDATE outbox_slots SET rowless_until = NULL",
         "CREATE TABLE own (id uuid, aggregate_id text, payload jsonb)",
         "ALTER PUBLICATION outbox ADD TABLE own");
     assertRefused("it carries own", "one-table");
@@ -128,7 +129,7 @@ class HarmlessSpillIT {
             .toArray(String[]::new));
     run("ALTER PUBLICATION outbox ADD TABLE old.outbox, old.outbox_heartbeat");
 
-    assertRefused("schema old is older than V37", "outboxctl install");
+    assertRefused("schema old is older than V46", "outboxctl install");
   }
 
   @Test
