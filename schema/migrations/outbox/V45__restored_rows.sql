@@ -381,7 +381,9 @@ DECLARE
   event jsonb;
   row_id uuid;
   row_position bigint;
-  stored record;
+  is_id_taken boolean;
+  stored_position bigint;
+  is_pending boolean;
   names text;
   casts text;
   ids uuid[] := '{}';
@@ -391,14 +393,14 @@ BEGIN
     row_id := event ->> 'id';
     row_position := event ->> 'position';
     EXECUTE format(
-      'SELECT count(*) > 0 AS is_id_taken, min(position) FILTER (WHERE is_same) AS position, bool_or(is_same AND published_at IS NULL) AS is_pending
+      'SELECT count(*) > 0, min(position) FILTER (WHERE is_same), bool_or(is_same AND published_at IS NULL)
        FROM %s, LATERAL (SELECT ($2 IN (position, first_position)) IS TRUE) AS test (is_same) WHERE id = $1', outbox)
-    INTO stored USING row_id, row_position;
-    IF stored.position IS NOT NULL THEN
-      CONTINUE WHEN NOT stored.is_pending;
-      row_position := stored.position;
+    INTO is_id_taken, stored_position, is_pending USING row_id, row_position;
+    IF stored_position IS NOT NULL THEN
+      CONTINUE WHEN NOT is_pending;
+      row_position := stored_position;
     ELSE
-      IF stored.is_id_taken THEN
+      IF is_id_taken THEN
         event := event || jsonb_build_object(
           'id', gen_random_uuid(), 'headers', (jsonb_build_object('__outbox.id', row_id) || coalesce(event ->> 'headers', '{}')::jsonb)::text);
         UPDATE outbox_home.outbox_held AS held SET event_id = (event ->> 'id')::uuid

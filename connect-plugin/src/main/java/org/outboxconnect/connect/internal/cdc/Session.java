@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import java.util.concurrent.TimeUnit;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -239,6 +240,12 @@ final class Session implements SlotSession {
       dispatcher.finish();
     } catch (SQLException e) {
       LOG.warn("Cannot settle published rows. They will be sent again: {}", e.toString());
+    }
+    try {
+      // A stream that is being opened would otherwise take the slot after the task has stopped.
+      var unused = slotThread.awaitTermination(services.ticker().blockFor(3_000), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -10,8 +10,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Connect offset of a record of the full installation. It names a <i>run</i>, which is the
- * lifetime of a task, and the last number that the run has given out. It also has an idle {@link
+ * The Connect offset of a record of the full installation. It names a <i>run</i>, which lasts
+ * at most as long as a task, and the last number that the run has given out. It also has an idle {@link
  * Position} before which every event has been sent, so that a reader of the slot can continue
  * there.
  *

@@ -1,5 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.reader.fast;
 
+import org.apache.kafka.connect.errors.RetriableException;
 import io.debezium.config.Configuration;
 import io.debezium.connector.base.QueueProviderService;
 import io.debezium.connector.base.QueueProviderServiceProvider;
@@ -67,6 +68,10 @@ public final class WakingTask extends PostgresConnectorTask {
             ReplicationConnection.class.getClassLoader(),
             new Class<?>[] {ReplicationConnection.class},
             (proxy, method, arguments) -> {
+              if (method.getName().equals("createReplicationSlot")) {
+                // Nothing might read such a slot, because an operator has just dropped it.
+                throw new RetriableException("The slot was dropped while its stream was opening");
+              }
               try {
                 Object result = method.invoke(connection, arguments);
                 return result instanceof ReplicationStream stream
