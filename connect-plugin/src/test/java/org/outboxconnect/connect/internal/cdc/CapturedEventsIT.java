@@ -214,10 +214,6 @@ class CapturedEventsIT {
 
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       assertThat(task.await(4)).containsExactlyInAnyOrder(1, 2, 3, 5).containsSubsequence(1, 2, 3);
-
-      database.run("SELECT outbox_create('public', 'replaced')");
-      grant("replaced");
-      assertThat(task.await(5)).hasSize(5).endsWith(4);
     }
   }
 

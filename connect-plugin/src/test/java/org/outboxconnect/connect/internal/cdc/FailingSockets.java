@@ -3,12 +3,22 @@ package org.outboxconnect.connect.internal.cdc;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
+import java.util.Properties;
 
-/** Refuses the first connection, then the second of the next attempt, then the third, and so on. */
+/**
+ * Refuses Debezium's first connection, then the second of the next attempt, then the third, and so
+ * on.
+ */
 public final class FailingSockets extends DriverSocketFactory {
 
   private static int failures;
   private static int sinceFailure;
+
+  private final boolean isDebeziums;
+
+  public FailingSockets(Properties properties) {
+    isDebeziums = isOfDebezium(properties);
+  }
 
   static synchronized void failEachInTurn() {
     failures = 0;
@@ -30,6 +40,6 @@ public final class FailingSockets extends DriverSocketFactory {
 
   @Override
   public Socket createSocket() throws IOException {
-    return next();
+    return isDebeziums ? next() : new Socket();
   }
 }

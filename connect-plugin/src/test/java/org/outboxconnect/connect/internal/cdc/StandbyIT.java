@@ -61,6 +61,27 @@ class StandbyIT {
     }
   }
 
+  /** {@code StandbyTakeoverIT} restarts real workers. */
+  @Test
+  @Tag("extended")
+  void should_deliver_within_two_seconds_when_the_reader_stops() throws Exception {
+    try (DrivenCdcTask second = new DrivenCdcTask(settings(1))) {
+      long start;
+      try (DrivenCdcTask first = new DrivenCdcTask(settings(0))) {
+        database.requireLiveStream(first);
+        second.pollUntil(() -> isNamed("outbox-standby 1"));
+        database.write("outbox_write", 1, 1);
+        start = System.nanoTime();
+      }
+      second.pollUntil(() -> !second.payloads.isEmpty());
+      Duration pause = Duration.ofNanos(System.nanoTime() - start);
+
+      System.out.println("The pause was " + pause);
+      assertThat(pause).isLessThanOrEqualTo(Duration.ofSeconds(2));
+      assertThat(second.payloads).containsExactly(1);
+    }
+  }
+
   @Test
   void should_keep_only_the_other_task_out_until_a_requested_restart() throws Exception {
     CompletableFuture<Void> restart = new CompletableFuture<>();

@@ -19,9 +19,7 @@ public final class StreamSockets extends DriverSocketFactory {
   private final boolean isDebeziums;
 
   public StreamSockets(Properties properties) {
-    isDebeziums =
-        properties.getProperty("replication") != null
-            || properties.getProperty("ApplicationName").startsWith("Debezium");
+    isDebeziums = isOfDebezium(properties);
   }
 
   @Override

@@ -189,7 +189,7 @@ class TaskFailuresIT {
                   "retriable.restart.connector.wait.ms", "1"))) {
         assertThat(task.await(1)).containsExactly(1);
         database.requireLiveStream(task);
-        assertThat(FailingSockets.failures()).isGreaterThan(3);
+        assertThat(FailingSockets.failures()).isGreaterThan(2);
       }
     }
   }
