@@ -1,11 +1,11 @@
 package org.outboxconnect.connect.internal.cdc;
 
-import java.util.concurrent.TimeUnit;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
@@ -243,7 +243,8 @@ final class Session implements SlotSession {
     }
     try {
       // A stream that is being opened would otherwise take the slot after the task has stopped.
-      var unused = slotThread.awaitTermination(services.ticker().blockFor(3_000), TimeUnit.MILLISECONDS);
+      var unused =
+          slotThread.awaitTermination(services.ticker().blockFor(3_000), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

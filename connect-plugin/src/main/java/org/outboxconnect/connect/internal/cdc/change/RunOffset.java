@@ -10,10 +10,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Connect offset of a record of the full installation. It names a <i>run</i>, which lasts
- * at most as long as a task, and the last number that the run has given out. It also has an idle {@link
- * Position} before which every event has been sent, so that a reader of the slot can continue
- * there.
+ * The Connect offset of a record of the full installation. It names a <i>run</i>, which lasts at
+ * most as long as a task, and the last number that the run has given out. It also has an idle
+ * {@link Position} before which every event has been sent, so that a reader of the slot can
+ * continue there.
  *
  * <p>The offset is empty until the record is about to be sent. Its entries are created on demand,
  * because Connect reads the offsets of only a few records.

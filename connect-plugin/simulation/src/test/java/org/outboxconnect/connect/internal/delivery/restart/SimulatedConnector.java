@@ -5,8 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.outboxconnect.connect.internal.delivery.restart.RestartRequest;
-import org.outboxconnect.connect.internal.delivery.restart.StandingRestart;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**

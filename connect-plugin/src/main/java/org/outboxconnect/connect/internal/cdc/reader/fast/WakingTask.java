@@ -1,6 +1,5 @@
 package org.outboxconnect.connect.internal.cdc.reader.fast;
 
-import org.apache.kafka.connect.errors.RetriableException;
 import io.debezium.config.Configuration;
 import io.debezium.connector.base.QueueProviderService;
 import io.debezium.connector.base.QueueProviderServiceProvider;
@@ -16,6 +15,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.SQLException;
 import java.util.List;
+import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 
 /**
