@@ -591,7 +591,7 @@ COMMENT ON TABLE outbox_unmarked IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Holds one row for each run, which is the lifetime of one task of the CDC connector. A task numbers what it sends, and each of
+-- Holds one row for each run, which lasts at most as long as one task of the CDC connector. A task numbers what it sends, and each of
 -- its offsets names the run and a number. last_number is recorded before such an offset exists. An offset that this table does
 -- not cover therefore shows that the database was restored.
 CREATE TABLE outbox_runs (

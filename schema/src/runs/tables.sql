@@ -1,4 +1,4 @@
--- Holds one row for each run, which is the lifetime of one task of the CDC connector. A task numbers what it sends, and each of
+-- Holds one row for each run, which lasts at most as long as one task of the CDC connector. A task numbers what it sends, and each of
 -- its offsets names the run and a number. last_number is recorded before such an offset exists. An offset that this table does
 -- not cover therefore shows that the database was restored.
 CREATE TABLE outbox_runs (

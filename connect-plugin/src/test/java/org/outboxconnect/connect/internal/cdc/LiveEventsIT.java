@@ -14,6 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -47,6 +48,22 @@ class LiveEventsIT {
       assertThat(
               task.payloads.stream().sorted(Comparator.comparingInt(n -> n / (EVENTS / writers))))
           .isEqualTo(range(0, EVENTS - 1));
+    }
+  }
+
+  @Test
+  void should_send_the_committed_content_of_a_row_that_was_updated() throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = new DrivenCdcTask(database.defaults())) {
+      database.requireLiveStream(task);
+      for (int payload : range(1, 8)) {
+        database.run(
+            "SELECT outbox_write('order', 'a', 'E', '0'); UPDATE outbox SET payload = '%d' WHERE payload = '0'"
+                .formatted(payload));
+        task.pollUntil(() -> task.payloads.size() >= payload);
+      }
+
+      assertThat(task.payloads).isEqualTo(range(1, 8));
     }
   }
 

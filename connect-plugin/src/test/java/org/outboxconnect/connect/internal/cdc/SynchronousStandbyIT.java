@@ -111,7 +111,7 @@ class SynchronousStandbyIT {
   /** Returns when each commit is in the WAL, and waits for a standby. */
   private void startCommits(String schema) {
     for (int payload : range(1, WRITERS)) {
-      var unused =
+      var _ =
           writers.submit(() -> {
             try (Connection connection = database.connect()) {
               CdcDatabase.run(

@@ -45,7 +45,7 @@ final class Sorter {
     Release release = tables.releaseOf(events.get(0));
     if (release == null) {
       // The rows of an outbox that the slot has just lost stay pending for their next relay.
-      return records.stream().filter(ChangeEvents::isHeartbeat).toList();
+      return new ArrayList<>(records.stream().filter(ChangeEvents::isHeartbeat).toList());
     }
     boolean isPassAhead =
         catchUps != reader.catchUps() || !reader.hasCaughtUp(events.get(0).rowKey().outbox());

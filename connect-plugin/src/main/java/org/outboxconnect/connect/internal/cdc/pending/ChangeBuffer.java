@@ -1,12 +1,18 @@
 package org.outboxconnect.connect.internal.cdc.pending;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.LongPredicate;
 import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
@@ -31,11 +37,17 @@ final class ChangeBuffer {
   private final IdentityHashMap<Schema, Boolean> isUsable = new IdentityHashMap<>();
   private final Set<String> needed;
   private final long maxBytes;
+  private final MessageDigest sha256;
   private long bytes;
 
   ChangeBuffer(CdcConfig config) {
     this.needed = RoutedColumns.neededBy(config);
     this.maxBytes = config.batchBytes();
+    try {
+      this.sha256 = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Every Java runtime has SHA-256", e);
+    }
   }
 
   /** Returns the row that a change inserts, or null unless it has an ID and a position. */
@@ -76,6 +88,21 @@ final class ChangeBuffer {
 
   boolean has(PendingStore.Row row) {
     return of(row.key().outbox()).containsKey(insertedAs(row));
+  }
+
+  /** Whether the row's change is here and has its content, which an update can have replaced. */
+  boolean hasContentOf(PendingStore.Row row) {
+    SourceRecord change = of(row.key().outbox()).get(insertedAs(row));
+    if (change == null || row.digest() == null) {
+      return change != null;
+    }
+    Struct inserted = ((Struct) change.value()).getStruct("after");
+    StringJoiner texts = new StringJoiner("\n");
+    PendingStore.DIGESTED.forEach(
+        column -> texts.add(String.valueOf(inserted.getWithoutDefault(column))));
+    return HexFormat.of()
+        .formatHex(sha256.digest(texts.toString().getBytes(StandardCharsets.UTF_8)))
+        .equals(row.digest());
   }
 
   @Nullable SourceRecord remove(PendingStore.Row row) {

@@ -237,16 +237,16 @@ public final class Reader {
         : takeFromTable(pass, page);
   }
 
-  /** Takes the rows up to the first whose change does not arrive in time. */
+  /** Takes the rows up to the first whose change is outdated, or does not arrive in time. */
   private State takeFromStream(Passing pass, PendingStore.Page page, List<SourceRecord> records)
       throws InterruptedException {
-    Optional<PendingStore.Row> lacking =
-        page.rows().stream().filter(row -> !buffer.has(row)).findFirst();
     long patience = pass.startNanos + CHANGES_NANOS - ticker.nanos();
-    if (lacking.isPresent() && patience > 0) {
+    if (patience > 0 && !page.rows().stream().allMatch(buffer::has)) {
       receive(patience);
       return pass;
     }
+    Optional<PendingStore.Row> lacking =
+        page.rows().stream().filter(row -> !buffer.hasContentOf(row)).findFirst();
     PendingStore.Page taken = lacking.map(row -> page.before(row.key().position())).orElse(page);
     for (PendingStore.Row row : taken.rows()) {
       records.add(

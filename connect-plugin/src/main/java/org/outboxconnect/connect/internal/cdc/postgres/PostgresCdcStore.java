@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -29,19 +28,6 @@ public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
-  /**
-   * Makes a pass use the index and keep its plan. Stale statistics could otherwise make each page
-   * sort the whole backlog.
-   */
-  private static final UnaryOperator<SessionSettings> FOR_PASSES =
-      session ->
-          session
-              .with("enable_seqscan", "off")
-              .with("enable_bitmapscan", "off")
-              .with("enable_sort", "off")
-              .with("max_parallel_workers_per_gather", "0")
-              .with("plan_cache_mode", "force_generic_plan");
-
   /** Starts reading the slot at its position. */
   public interface Reader<S> {
     S start(CdcConnection database, Position.Origin origin) throws SQLException;
@@ -62,7 +48,7 @@ public final class PostgresCdcStore implements CdcStore {
     this.config = config;
     this.connector = new ConnectorModel(config.given());
     this.reader = reader;
-    this.reading = CdcConnection.open(config, FOR_PASSES);
+    this.reading = CdcConnection.open(config, PostgresCdcStore::forPasses);
     try {
       this.database = CdcConnection.open(config);
     } catch (SQLException | RuntimeException e) {
@@ -72,6 +58,19 @@ public final class PostgresCdcStore implements CdcStore {
     this.slot = new PostgresSlotStore(database, this::findings, config);
     this.pendingRows = new PostgresPendingStore(reading, this::findings, config);
     this.watch = new ServerWatch(config);
+  }
+
+  /**
+   * Makes a pass use the index and keep its plan. Stale statistics could otherwise make each page
+   * sort the whole backlog.
+   */
+  private static SessionSettings forPasses(SessionSettings session) {
+    return session
+        .with("enable_seqscan", "off")
+        .with("enable_bitmapscan", "off")
+        .with("enable_sort", "off")
+        .with("max_parallel_workers_per_gather", "0")
+        .with("plan_cache_mode", "force_generic_plan");
   }
 
   private Findings findings() {

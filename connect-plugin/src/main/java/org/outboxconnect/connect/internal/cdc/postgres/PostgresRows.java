@@ -19,6 +19,7 @@ import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.Outbox;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Content;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Page;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore.Row;
@@ -31,7 +32,7 @@ import org.postgresql.PGConnection;
 final class PostgresRows {
 
   private static final int MAX_ROWS = 4_000;
-  private static final int MAX_KEYS = 2_000;
+  private static final int MAX_KEYS = 1_000;
 
   /** The row limit follows the size of the rows, so that a page has about this many bytes. */
   private static final int PAGE_BYTES = 4 << 20;
@@ -70,6 +71,11 @@ final class PostgresRows {
           WHERE sent.outbox_table = %3$d::oid::regclass AND sent.position = event.position AND sent.id = event.id OFFSET 0)))\
       """;
 
+  private static final String DIGEST =
+      "encode(sha256(convert_to(concat_ws(chr(10), %s), 'UTF8')), 'hex')"
+          .formatted(String.join(", ", PendingStore.DIGESTED));
+
+  private static final int DIGEST_COLUMN = 5;
   private static final int PAYLOAD_BYTES = 5;
 
   /** The columns of an outbox, and the statements that read them. */
@@ -141,7 +147,10 @@ final class PostgresRows {
     CdcConnection.Both<Found, State> result =
         database.queryBoth(
             requireNonNull(known.statements.get(content)),
-            row -> hasEvents ? eventOf(row, known, maxPayload) : keyOf(row),
+            row ->
+                hasEvents
+                    ? eventOf(row, known, maxPayload)
+                    : keyOf(row, row.getString(DIGEST_COLUMN)),
             row -> new State(sequenceOf(row), row.getString(4)),
             parameters);
     if (result.second().isEmpty()) {
@@ -205,18 +214,19 @@ final class PostgresRows {
         row.wasNull() ? Long.MIN_VALUE : lastDrawn, row.getLong(2), row.getBoolean(3));
   }
 
-  private Found keyOf(ResultSet row) throws SQLException {
+  private Found keyOf(ResultSet row, @Nullable String digest) throws SQLException {
     long position = row.getLong(1);
     return new Found(
         position,
         row.getBoolean(4)
-            ? new Row(new RowKey(outbox.oid(), position, row.getString(3)), row.getLong(2), null)
+            ? new Row(
+                new RowKey(outbox.oid(), position, row.getString(3)), row.getLong(2), null, digest)
             : null,
         0);
   }
 
   private Found eventOf(ResultSet row, Layout known, long maxPayload) throws SQLException {
-    Found bare = keyOf(row);
+    Found bare = keyOf(row, null);
     long payloadBytes = row.getLong(PAYLOAD_BYTES);
     if (bare.row == null || payloadBytes > maxPayload) {
       return new Found(bare.position, null, payloadBytes);
@@ -302,7 +312,15 @@ final class PostgresRows {
         Map.of(
             Content.WAITING_KEYS,
                 PAGE.formatted(
-                    home, outbox.quotedName(), isWaiting, "", "", "", "''", outbox.oid(), named),
+                    home,
+                    outbox.quotedName(),
+                    isWaiting,
+                    ", digest",
+                    ", CASE WHEN is_wanted THEN %s END AS digest".formatted(DIGEST),
+                    ", " + String.join(", ", PendingStore.DIGESTED),
+                    "''",
+                    outbox.oid(),
+                    named),
             Content.WAITING_EVENTS, withEvents.apply(isWaiting),
             Content.ALL_EVENTS, withEvents.apply("true")),
         sources);

@@ -19,6 +19,10 @@ import org.outboxconnect.postgresql.internal.Positions;
  */
 public interface PendingStore {
 
+  /** The columns that show whether a row was updated after its insert. */
+  List<String> DIGESTED =
+      List.of("aggregate_type", "aggregate_id", "event_type", "payload", "headers");
+
   /** Which rows a page has, and what it has of them. */
   enum Content {
     WAITING_KEYS,
@@ -40,8 +44,15 @@ public interface PendingStore {
    *
    * @param firstPosition the position with which it was inserted, and by which the slot names it
    * @param event null in a page of keys
+   * @param digest in a page of keys, the hexadecimal SHA-256 of the texts of {@link #DIGESTED},
+   *     separated by line feeds
    */
-  record Row(RowKey key, long firstPosition, @Nullable CdcEvent event) {}
+  record Row(RowKey key, long firstPosition, @Nullable CdcEvent event, @Nullable String digest) {
+
+    public Row(RowKey key, long firstPosition, @Nullable CdcEvent event) {
+      this(key, firstPosition, event, null);
+    }
+  }
 
   /**
    * What one snapshot has shown, in the order of the positions.
