@@ -58,7 +58,7 @@ final class Selection {
     hasMissing = !missing.isEmpty();
     if (hasMissing) {
       output.error(
-          "Skipped what is not %s: %s. [Hint: the list command shows the IDs; an earlier run may have retried or discarded these]"
+          "Skipped what is not %s: %s. [Hint: the list command shows the IDs; these may have been delivered, or an earlier run may have retried or discarded them]"
               .formatted(state, String.join(", ", missing)));
     }
   }
