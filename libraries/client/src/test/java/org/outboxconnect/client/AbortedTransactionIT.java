@@ -34,7 +34,7 @@ class AbortedTransactionIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
     database.relayed();
   }
 

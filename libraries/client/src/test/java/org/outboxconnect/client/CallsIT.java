@@ -36,7 +36,7 @@ class CallsIT {
   @BeforeEach
   void forget() throws SQLException {
     writer = OutboxWriter.builder().mode(mode).build();
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
     database.relayed();
   }
 

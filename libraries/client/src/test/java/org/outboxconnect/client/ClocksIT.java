@@ -43,7 +43,7 @@ class ClocksIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
     database.relayed();
   }
 

@@ -51,7 +51,7 @@ class HostileConditionsIT {
   @BeforeEach
   void forget() throws SQLException {
     writer = OutboxWriter.builder().mode(mode).build();
-    database.execute("TRUNCATE business, outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE business, outbox");
     database.relayed();
   }
 

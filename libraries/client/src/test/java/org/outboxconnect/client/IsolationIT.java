@@ -28,7 +28,7 @@ class IsolationIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
     database.relayed();
   }
 

@@ -41,7 +41,8 @@ class OutboxProducerIT {
 
   @BeforeEach
   void allowTopic() throws SQLException {
-    database.execute("TRUNCATE outbox; SELECT outbox_allow_topics('{orders}')");
+    database.execute(
+        "SET outbox.marking = on; TRUNCATE outbox; SELECT outbox_allow_topics('{orders}')");
   }
 
   private Producer<Long, String> producerOn(Connection connection) {

@@ -57,7 +57,7 @@ class OutboxWriterIT {
   @BeforeEach
   void forget() throws SQLException {
     decoded();
-    database.execute("TRUNCATE business, outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE business, outbox");
   }
 
   @Test

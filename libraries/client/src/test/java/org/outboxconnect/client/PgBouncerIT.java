@@ -61,7 +61,7 @@ class PgBouncerIT {
   @BeforeEach
   void forget() throws SQLException {
     writer = OutboxWriter.builder().mode(mode).build();
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
     database.relayed();
   }
 

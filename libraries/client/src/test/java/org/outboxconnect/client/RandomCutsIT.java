@@ -60,7 +60,7 @@ class RandomCutsIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE business, outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE business, outbox");
     database.relayed();
   }
 

@@ -53,7 +53,7 @@ class ServerRefusalIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE outbox, strict, business");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox, strict, business");
   }
 
   @ParameterizedTest

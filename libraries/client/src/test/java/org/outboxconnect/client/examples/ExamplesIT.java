@@ -61,7 +61,7 @@ class ExamplesIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE orders, outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE orders, outbox");
     database.relayed();
   }
 

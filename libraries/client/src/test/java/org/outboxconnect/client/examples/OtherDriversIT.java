@@ -40,7 +40,7 @@ class OtherDriversIT {
 
   @BeforeEach
   void forget() throws SQLException {
-    database.execute("TRUNCATE outbox");
+    database.execute("SET outbox.marking = on; TRUNCATE outbox");
   }
 
   @Test

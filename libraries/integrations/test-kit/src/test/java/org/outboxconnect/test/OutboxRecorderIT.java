@@ -118,7 +118,7 @@ class OutboxRecorderIT {
       throws SQLException {
     use(setup);
     commit(OutboxMode.RETAINED, event("BeforeTheStart"));
-    run("DELETE FROM outbox");
+    run("BEGIN; SET LOCAL outbox.marking = on; DELETE FROM outbox; COMMIT");
     String slots = slots();
 
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource);
