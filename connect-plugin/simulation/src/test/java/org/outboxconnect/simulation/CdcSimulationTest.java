@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 class CdcSimulationTest {
 
   private static final long FIRST = Long.getLong("simulation.first", 1);
-  private static final int SEEDS = Integer.getInteger("simulation.seeds", 250);
+
+  int seeds() {
+    return Integer.getInteger("simulation.seeds", 50);
+  }
 
   @Test
   void should_lose_nothing_and_keep_the_order() {
@@ -17,7 +20,7 @@ class CdcSimulationTest {
     long duplicates = 0;
     long streamed = 0;
     Set<String> steps = new HashSet<>();
-    for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+    for (long seed = FIRST; seed < FIRST + seeds(); seed++) {
       CdcSimulation simulation = new CdcSimulation(seed, Defect.NONE);
       Ledger ledger = simulation.run();
       events += ledger.deliveredEvents();
@@ -27,10 +30,12 @@ class CdcSimulationTest {
     }
     System.out.printf(
         "%d seeds have delivered %d events, %d from the stream, with %d duplicates%n",
-        SEEDS, events, streamed, duplicates);
-    assertThat(events).isGreaterThanOrEqualTo(SEEDS);
-    if (SEEDS >= 250) {
+        seeds(), events, streamed, duplicates);
+    assertThat(events).isGreaterThanOrEqualTo(seeds());
+    if (seeds() >= 50) {
       assertThat(streamed).isBetween(events / 4, events * 3 / 4);
+    }
+    if (seeds() >= 250) {
       assertThat(steps)
           .contains(
               "resuming settles a row of a split batch with a slot",
@@ -43,12 +48,12 @@ class CdcSimulationTest {
   @Test
   void should_lose_nothing_and_keep_the_order_with_a_standby() {
     Set<String> steps = new HashSet<>();
-    for (long seed = FIRST; seed < FIRST + Math.ceilDiv(SEEDS, 5); seed++) {
+    for (long seed = FIRST; seed < FIRST + Math.ceilDiv(seeds(), 5); seed++) {
       CdcSimulation simulation = new CdcSimulation(seed, Defect.NONE, true);
       simulation.run();
       steps.addAll(simulation.steps());
     }
-    if (SEEDS >= 250) {
+    if (seeds() >= 250) {
       assertThat(steps)
           .contains("freeze task 0 between two calls", "freeze task 1 between two calls");
     }

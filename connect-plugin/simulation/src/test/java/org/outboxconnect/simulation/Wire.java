@@ -39,6 +39,7 @@ final class Wire {
     types.put("event_type", ColumnType.TEXT);
     types.put("payload", ColumnType.JSON);
     types.put("headers", ColumnType.JSON);
+    types.put("transient", ColumnType.BOOLEAN);
     describe(types, outboxes);
     heartbeats = table("outbox_heartbeat", Map.of("id", ColumnType.UUID));
   }
@@ -79,7 +80,8 @@ final class Wire {
       event.aggregateId(),
       event.eventType(),
       payload.json,
-      "{}"
+      "{}",
+      false
     };
   }
 

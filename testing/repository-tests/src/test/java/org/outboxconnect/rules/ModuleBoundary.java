@@ -212,6 +212,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.jdbc", // only for the connection factory, see CodeRules
                           "javax.management", // a task reads its producer's metrics
                           "javax.net", // it closes the sockets of a Debezium that cannot stop
+                          "org.outboxconnect.internal.standby",
                           "org.outboxconnect.smt",
                           "org.outboxconnect.smt.internal.row", // the task applies the rules
                           "org.outboxconnect.smt.internal.plugin",
