@@ -75,10 +75,13 @@ final class ReaderCheck {
         SELECT slot_name::text FROM pg_replication_slots WHERE database = current_database())
       """;
 
-  /** The migration moves the held events of a dropped outbox to another one of their slot. */
+  /**
+   * The migration moves the held events of a dropped outbox to another one of their slot. Spilled
+   * events do not count, because the upgrade turns them into rows first.
+   */
   private static final String HELD_ELSEWHERE =
       """
-      SELECT DISTINCT slot_name FROM outbox_held AS held WHERE NOT EXISTS (
+      SELECT DISTINCT slot_name FROM outbox_held AS held WHERE state <> 'spilled' AND NOT EXISTS (
         SELECT FROM outbox_shards AS own WHERE own.slot_name = held.slot_name
           AND (own.outbox_table = held.outbox_table OR held.outbox_table::oid NOT IN (SELECT oid FROM pg_class)))
       """;
